@@ -35,9 +35,7 @@ public final class LoadNode {
                                 .with("others", senders.prepareIn(order.number("pid"), order.number("entities"))))
                 .on("count-not-in", order -> Words.none().with("others", senders.countNotIn(order.number("pid"))))
                 .on("load", order -> senders.run(Load.of(order)))
-                .on(
-                        "pace",
-                        order -> pace(senders.targets(), order))
+                .on("pace", order -> pace(senders.targets(), order))
                 .on(
                         "cost",
                         order -> Words.none()

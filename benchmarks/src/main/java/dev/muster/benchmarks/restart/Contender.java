@@ -53,7 +53,11 @@ enum Contender {
 
     /** What its JVMs are told. */
     List<String> flags() {
-        return this == HAZELCAST ? HazelcastMember.FLAGS : List.of("-Dpekko.cluster.sharding.rebalance-interval=2s");
+        return switch (this) {
+            case MUSTER, STORED -> List.of();
+            case PEKKO -> List.of("-Dpekko.cluster.sharding.rebalance-interval=2s");
+            case HAZELCAST -> HazelcastMember.FLAGS;
+        };
     }
 
     /** Starts a node and returns when it is a member. */

@@ -35,6 +35,7 @@ final class HazelcastMember implements Contender.Member {
     static HazelcastMember start(Place place, List<String> addresses) {
         Config config = new Config("bench")
                 .setProperty("hazelcast.logging.type", "none")
+                .setProperty("hazelcast.socket.bind.any", "false")
                 .setProperty("hazelcast.phone.home.enabled", "false");
         NetworkConfig network = config.getNetworkConfig().setPort(place.port()).setPortAutoIncrement(false);
         network.getInterfaces().setEnabled(true).addInterface(place.host());

@@ -22,17 +22,19 @@ final class Members implements AutoCloseable {
     static final List<String> FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
 
     private static final Duration LIMIT = Duration.ofMinutes(3);
-    private static final int SHARDS = 256;
 
     private final Contender contender;
+    private final int shards;
     private final int entities;
     private final Path folder = Files.createTempDirectory("muster-bench");
     private final List<Place> places;
     private final List<Child> children = new ArrayList<>();
+    private OptionalInt ended = OptionalInt.empty();
 
     /** Starts {@code nodes} nodes at once and waits until all are members. */
-    Members(Contender contender, int nodes, int entities) throws IOException, InterruptedException {
+    Members(Contender contender, int nodes, int shards, int entities) throws IOException, InterruptedException {
         this.contender = contender;
+        this.shards = shards;
         this.entities = entities;
         this.places = Machine.freePorts(nodes).stream()
                 .map(port -> new Place("127.0.0.1", port))
@@ -51,7 +53,7 @@ final class Members implements AutoCloseable {
     }
 
     private Child launch(int node, int seed) throws IOException {
-        Words words = new Site(places.get(node), places.get(seed), SHARDS, Site.NEVER, folder.resolve("n" + node))
+        Words words = new Site(places.get(node), places.get(seed), shards, Site.NEVER, folder.resolve("n" + node))
                 .words()
                 .with("kind", contender.label())
                 .with("entities", entities)
@@ -60,12 +62,7 @@ final class Members implements AutoCloseable {
         List<String> flags =
                 Stream.concat(FLAGS.stream(), contender.flags().stream()).toList();
         return Child.start(
-                contender.label() + " " + node,
-                new Child.Launch(RestartNode.class, flags, OptionalInt.empty(), words));
-    }
-
-    int size() {
-        return children.size();
+                contender.label() + " " + node, new Child.Launch(RestartNode.class, flags, OptionalInt.empty(), words));
     }
 
     /** Has a node do something and returns what it found. */
@@ -93,13 +90,26 @@ final class Members implements AutoCloseable {
     /** Ends a node at once. */
     void kill(int node) {
         children.get(node).kill();
+        ended = OptionalInt.of(node);
     }
 
-    /** Starts a node that has ended once more, and waits until it is a member. */
-    void restart(int node) throws IOException, InterruptedException {
+    /** Has a node leave in good order, and waits until it has. */
+    void leave(int node) throws IOException, InterruptedException {
+        ask(node, "leave");
+        ended = OptionalInt.of(node);
+    }
+
+    /** Starts the node that has ended once more, and waits until it is a member; false if none has. */
+    boolean restartEnded() throws IOException, InterruptedException {
+        if (ended.isEmpty()) {
+            return false;
+        }
+        int node = ended.getAsInt();
+        ended = OptionalInt.empty();
         children.get(node).close();
         children.set(node, launch(node, (node + 1) % children.size()));
         children.get(node).awaitReady();
+        return true;
     }
 
     @Override

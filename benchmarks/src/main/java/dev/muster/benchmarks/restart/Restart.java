@@ -9,20 +9,25 @@ import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Words;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 
 /**
  * What callers wait while something happens to a node: all other nodes ask entities at a fixed rate. And what they wait after all nodes have started at
- * once, when one asks new entities, one after the other.
+ * once, when one asks new entities, one after the other; or after one node has started, when it asks many at once.
  */
 public final class Restart {
-    private static final List<String> MODES = List.of("quiet", "kill", "leave", "restart", "start");
+    private static final List<String> MODES = List.of("quiet", "kill", "leave", "restart", "start", "burst");
+    private static final List<String> UNDER_LOAD = List.of("quiet", "kill", "leave", "restart");
     private static final int NODES = 3;
+    private static final int NOBODY = -1;
     /** Calls are under way when it happens. */
-    private static final Duration BEFORE = Duration.ofSeconds(2);
+    private static final Duration BEFORE = Duration.ofSeconds(1);
 
     private final Sheet sheet;
     private final int entities;
+    private final int shards;
     private final int rate;
     private final int seconds;
     private final Duration settle;
@@ -30,9 +35,10 @@ public final class Restart {
     private Restart(Options options, Sheet sheet) {
         this.sheet = sheet;
         this.entities = options.number("entities", new Defaults("2000", "200"), 100_000);
+        this.shards = options.number("shards", Defaults.always("256"), 4096);
         this.rate = options.number("rate", Defaults.always("100"), 10_000);
-        this.seconds = options.number("seconds", new Defaults("15", "5"), 600);
-        this.settle = Duration.ofSeconds(options.number("settle", new Defaults("10", "2"), 600));
+        this.seconds = options.number("seconds", new Defaults("8", "4"), 600);
+        this.settle = Duration.ofSeconds(options.number("settle", new Defaults("8", "2"), 600));
     }
 
     /** Each round has a new cluster of each subject. */
@@ -54,40 +60,61 @@ public final class Restart {
     }
 
     private void measure(Contender contender, List<String> modes) throws IOException, InterruptedException {
-        try (Members members = new Members(contender, NODES, entities)) {
-            if (modes.contains("start")) {
-                double all = members.ask(0, "fresh").value("seconds");
-                sheet.add("start", "all new entities answered s", contender.label(), all);
+        if (modes.contains("burst")) {
+            try (Members members = new Members(contender, 1, shards, entities)) {
+                afterStart(contender, members, "burst");
             }
-            members.ask(0, "fill");
-            Thread.sleep(settle.toMillis());
-            for (String mode : modes) {
-                switch (mode) {
-                    case "quiet" -> call(contender, members, mode, -1, () -> {});
-                    case "kill" -> {
-                        call(contender, members, mode, NODES - 1, () -> members.kill(NODES - 1));
-                        members.restart(NODES - 1);
-                        Thread.sleep(settle.toMillis());
-                    }
-                    case "leave" -> {
-                        call(contender, members, mode, NODES - 1, () -> members.ask(NODES - 1, "leave"));
-                        members.restart(NODES - 1);
-                        Thread.sleep(settle.toMillis());
-                    }
-                    case "restart" -> {
-                        for (int node = 0; node < members.size(); node++) {
-                            int restarted = node;
-                            call(contender, members, mode, node, () -> {
-                                members.ask(restarted, "leave");
-                                members.restart(restarted);
-                            });
-                            Thread.sleep(settle.toMillis());
-                        }
-                    }
-                    default -> {} // was first
+        }
+        List<String> underLoad = modes.stream().filter(UNDER_LOAD::contains).toList();
+        if (modes.contains("start") || !underLoad.isEmpty()) {
+            try (Members members = new Members(contender, NODES, shards, entities)) {
+                if (modes.contains("start")) {
+                    afterStart(contender, members, "start");
+                }
+                if (!underLoad.isEmpty()) {
+                    members.ask(0, "fill");
+                    Thread.sleep(settle.toMillis());
+                }
+                for (String mode : underLoad) {
+                    underLoad(contender, members, mode);
                 }
             }
         }
+    }
+
+    private void afterStart(Contender contender, Members members, String mode)
+            throws IOException, InterruptedException {
+        Words found = members.ask(0, mode);
+        String cell = mode + ", " + shards + " shards";
+        sheet.add(cell, "first answer ms", contender.label(), found.value("first"));
+        sheet.add(cell, "all answers ms", contender.label(), found.value("all"));
+    }
+
+    /** The figures are those of the caller that fared worst. */
+    private void underLoad(Contender contender, Members members, String mode) throws IOException, InterruptedException {
+        int last = NODES - 1;
+        List<Words> found = new ArrayList<>();
+        switch (mode) {
+            case "kill" -> found.addAll(call(members, last, seconds, () -> members.kill(last)));
+            case "leave" -> found.addAll(call(members, last, seconds, () -> members.leave(last)));
+            case "restart" -> {
+                for (int node = 0; node < NODES; node++) {
+                    int restarted = node;
+                    found.addAll(call(members, node, 2 * seconds, () -> {
+                        members.leave(restarted);
+                        members.restartEnded();
+                    }));
+                }
+            }
+            default -> found.addAll(call(members, NOBODY, seconds, () -> {}));
+        }
+        sheet.add(mode, "p99 ms", contender.label(), all(found, "p99").getMax() / 1e3);
+        sheet.add(mode, "longest ms", contender.label(), all(found, "most").getMax() / 1e3);
+        sheet.add(mode, "failed", contender.label(), all(found, "failed").getSum());
+    }
+
+    private static DoubleSummaryStatistics all(List<Words> found, String figure) {
+        return found.stream().mapToDouble(words -> words.value(figure)).summaryStatistics();
     }
 
     @FunctionalInterface
@@ -95,17 +122,22 @@ public final class Restart {
         void happen() throws IOException, InterruptedException;
     }
 
-    /** All but {@code node} ask while {@code event} happens to it. */
-    private void call(Contender contender, Members members, String mode, int node, Event event)
+    /** In a whole cluster that is in use, all but {@code node} ask while {@code event} happens to it. */
+    private List<Words> call(Members members, int node, int callSeconds, Event event)
             throws IOException, InterruptedException {
-        List<Child> callers = members.callWithout(node, rate, seconds);
+        if (members.restartEnded()) {
+            Thread.sleep(settle.toMillis());
+        }
+        for (int each = 0; each < NODES; each++) {
+            members.ask(each, "fill");
+        }
+        List<Child> callers = members.callWithout(node, rate, callSeconds);
         Thread.sleep(BEFORE.toMillis());
         event.happen();
+        List<Words> found = new ArrayList<>();
         for (Child caller : callers) {
-            Words found = Members.found(caller);
-            sheet.add(mode, "p99 ms", contender.label(), found.value("p99") / 1e3);
-            sheet.add(mode, "longest ms", contender.label(), found.value("most") / 1e3);
-            sheet.add(mode, "failed", contender.label(), found.number("failed"));
+            found.add(Members.found(caller));
         }
+        return found;
     }
 }

@@ -4,43 +4,59 @@ import dev.muster.benchmarks.load.Pace;
 import dev.muster.benchmarks.process.Commands;
 import dev.muster.benchmarks.process.Words;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
+import java.util.function.Consumer;
 
 /** A node that asks, answers, and may be restarted. */
 public final class RestartNode {
-    private RestartNode() {}
+    private static final int BURST = 20_000;
+
+    private final Contender.Member member;
+    private final int entities;
+
+    private RestartNode(Words words) {
+        this.member = Contender.labelled(words.text("kind")).start(words);
+        this.entities = words.number("entities");
+    }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Words words = Words.parse(arguments[0]);
-        Commands.serve(() ->
-                commands(Contender.labelled(words.text("kind")).start(words), words.number("entities")));
+        Commands.serve(() -> new RestartNode(Words.parse(arguments[0])).commands());
     }
 
-    private static Commands commands(Contender.Member member, int entities) {
+    private Commands commands() {
         return new Commands()
-                .on("fill", order -> {
-                    CompletableFuture.allOf(IntStream.range(0, entities)
-                                    .mapToObj(index -> member.add("k" + index).toCompletableFuture())
-                                    .toArray(CompletableFuture[]::new))
-                            .join();
-                    return Words.none();
-                })
+                .on("start", order -> ask(entities, CompletableFuture::join))
+                .on("burst", order -> ask(BURST, answer -> {}))
+                .on("fill", order -> ask(entities, answer -> {}))
                 .on(
                         "call",
-                        order -> new Pace(sequence -> member.add("k" + sequence % entities))
+                        order -> new Pace(this::ask)
                                 .run(order.number("rate"), Duration.ofSeconds(order.number("seconds"))))
-                .on("fresh", order -> {
-                    long beginNanos = System.nanoTime();
-                    for (int index = 0; index < entities; index++) {
-                        member.add("fresh" + index).toCompletableFuture().join();
-                    }
-                    return Words.none().with("seconds", (System.nanoTime() - beginNanos) / 1e9);
-                })
                 .on("leave", order -> {
                     member.leave();
                     return Words.none();
                 });
+    }
+
+    /** Asks so many times, and says after how many milliseconds the first and the last answer came. */
+    private Words ask(int times, Consumer<CompletableFuture<?>> beforeNext) {
+        long beginNanos = System.nanoTime();
+        CompletableFuture<Long> firstNanos = new CompletableFuture<>();
+        List<CompletableFuture<?>> answers = new ArrayList<>();
+        for (int number = 0; number < times; number++) {
+            answers.add(ask(number).thenRunAsync(() -> firstNanos.complete(System.nanoTime()), Runnable::run));
+            beforeNext.accept(answers.get(number));
+        }
+        answers.forEach(CompletableFuture::join);
+        return Words.none()
+                .with("first", (firstNanos.join() - beginNanos) / 1e6)
+                .with("all", (System.nanoTime() - beginNanos) / 1e6);
+    }
+
+    private CompletableFuture<?> ask(long number) {
+        return member.add("k" + number % entities).toCompletableFuture();
     }
 }
