@@ -3,6 +3,7 @@ package dev.muster.sharding;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.ShardingTallies;
+import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.entity.Courier;
 import dev.muster.sharding.entity.EntityBehavior;
 import dev.muster.sharding.entity.Hosting;
@@ -94,6 +95,9 @@ public final class Sharding implements AutoCloseable {
             regions.put(type.type(), node.host(hosting, settings));
         }
         node.coordinateOthers(settings);
+        if (!types.isEmpty()) {
+            system.executionContext().execute(WireCodec::warmUp); // while the node joins
+        }
         return new Sharding(protocol, regions, node, stuck);
     }
 

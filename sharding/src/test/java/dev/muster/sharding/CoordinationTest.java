@@ -1,29 +1,27 @@
 package dev.muster.sharding;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.sharding.placement.ShardId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.UnhandledMessage;
+import java.util.TreeMap;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
-import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
-import org.apache.pekko.cluster.typed.Leave;
-import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class TakeoverTest {
+/** Real nodes have the coordinator that places many shards at once. */
+class CoordinationTest {
+    private static final int SHARDS = 16;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
     private final List<ActorTestKit> kits = new ArrayList<>();
 
     @TempDir
@@ -42,29 +40,35 @@ class TakeoverTest {
         kits.forEach(ActorTestKit::shutdownTestKit);
     }
 
-    /** What Pekko says at the end of its wait is unhandled by a coordinator at work, for which somebody must have ended the wait before. */
     @Test
-    void a_coordinator_that_follows_another_one_does_not_wait() {
+    void all_shards_get_a_home_once_some_are_in_use_and_wake_up_when_that_leaves() {
         Sharding first = join();
-        join();
-        // one shard, so that the next coordinator's node may have none
-        first.entity(Door.class, "door").await(new Door.Knock());
+        Sharding second = join();
+        List<String> doors = oneInEachShard();
 
-        TestKit unhandled = new TestKit(Adapter.toClassic(kits.get(1).system()));
-        unhandled.getSystem().eventStream().subscribe(unhandled.getRef(), UnhandledMessage.class);
+        doors.subList(0, 4).forEach(door -> first.entity(Door.class, door).await(new Door.Knock()));
 
-        Cluster oldest = Cluster.get(kits.get(0).system());
-        oldest.manager().tell(Leave.create(oldest.selfMember().address()));
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> doors.stream()
+                        .allMatch(door -> first.where(Door.class, door)
+                                .toCompletableFuture()
+                                .join()
+                                .isPresent()));
 
-        Object late = unhandled.fishForMessage(
-                Duration.ofMinutes(2),
-                "the end of the wait",
-                event -> ((UnhandledMessage) event).message() == ShardCoordinator$Internal$StateInitialized$.MODULE$);
-        ActorRef coordinator = ((UnhandledMessage) late).recipient();
-        assertThat(coordinator.path().name()).isEqualTo("coordinator");
-        TestKit asking = new TestKit(unhandled.getSystem());
-        coordinator.tell(ShardRegion.getCurrentRegionsInstance(), asking.getRef());
-        asking.expectMsgClass(ShardRegion.CurrentRegions.class);
+        int before = second.localShards().get("Door");
+        CoordinatedShutdown.get(kits.get(0).system()).runAll(CoordinatedShutdown.clusterLeavingReason());
+
+        await().atMost(PATIENCE).until(() -> second.localShards().get("Door") == before + SHARDS / 2);
+        doors.forEach(door -> second.entity(Door.class, door).await(new Door.Knock()));
+    }
+
+    private static List<String> oneInEachShard() {
+        Map<ShardId, String> doors = new TreeMap<>();
+        for (int door = 0; doors.size() < SHARDS; door++) {
+            doors.put(ShardId.of("door" + door, SHARDS), "door" + door);
+        }
+        return List.copyOf(doors.values());
     }
 
     private Sharding join() {
@@ -73,12 +77,11 @@ class TakeoverTest {
         Sharding sharding = Sharding.start(
                 kit.system(),
                 List.of(new EntityType<>(Door.class, Door::new, TestNode.PATIENT)),
-                ShardingSettings.defaults().withShards(16));
+                ShardingSettings.defaults().withShards(SHARDS));
         Cluster cluster = Cluster.get(kit.system());
         cluster.manager()
                 .tell(Join.create(Cluster.get(kits.get(0).system()).selfMember().address()));
-        await().atMost(Duration.ofMinutes(2))
-                .until(() -> cluster.selfMember().status().equals(MemberStatus.up()));
+        await().atMost(PATIENCE).until(sharding::isReady);
         return sharding;
     }
 }

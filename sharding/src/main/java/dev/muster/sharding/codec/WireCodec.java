@@ -72,6 +72,14 @@ public final class WireCodec {
 
     private WireCodec() {}
 
+    private record Sample(long number, String text, List<String> more) {}
+
+    /** Loads the hundreds of classes that the first value needs, so that the first request does not wait for them. */
+    public static void warmUp() {
+        JavaType type = types().constructType(Sample.class);
+        decodeRequest(type, encode(type, new Sample(0, "", List.of()), "a sample"), "a sample");
+    }
+
     static TypeFactory types() {
         return MAPPER.getTypeFactory();
     }

@@ -10,7 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -47,11 +49,16 @@ public final class Allocation {
         this.placement = placement;
         this.owners = owners;
         this.outdated = outdated;
-        this.shares = outdated.isEmpty()
+        this.shares = shares(placement, owners, outdated);
+        giveUp();
+    }
+
+    private static Shares shares(Placement placement, int[] owners, Set<Integer> outdated) {
+        Shares shares = outdated.isEmpty()
                 ? Shares.exact(placement.hosts(), owners.length)
                 : Shares.loose(placement.hosts(), owners.length);
         Arrays.stream(owners).filter(host -> host != NOWHERE).forEach(shares::add);
-        giveUp();
+        return shares;
     }
 
     /** The shards as they are now, in a cluster of one release. */
@@ -97,6 +104,22 @@ public final class Allocation {
      * to be restarted gets a shard only when no other has room.
      */
     public String hostFor(ShardId shard) {
+        return placement.hosts().get(choose(shard, shares)).address();
+    }
+
+    /** As {@link #hostFor} for each of several shards, where each takes its room before the next is placed. */
+    public SortedMap<ShardId, String> hostsFor(SortedSet<ShardId> shards) {
+        Shares growing = shares(placement, owners, outdated);
+        SortedMap<ShardId, String> hosts = new TreeMap<>();
+        for (ShardId shard : shards) {
+            int host = choose(shard, growing);
+            growing.add(host);
+            hosts.put(shard, placement.hosts().get(host).address());
+        }
+        return hosts;
+    }
+
+    private int choose(ShardId shard, Shares shares) {
         int number = placement.checked(shard);
         IntPredicate open = shares.homeless() > shares.lack() ? shares::hasRoom : shares::isNeedy;
         List<Integer> hosts = IntStream.range(0, placement.hosts().size())
@@ -111,10 +134,9 @@ public final class Allocation {
                 hosts.stream().filter(host -> !outdated.contains(host)).toList();
         List<Integer> candidates = lasting.isEmpty() ? hosts : lasting;
         List<Integer> level = candidates.stream().filter(shares::isLevel).toList();
-        int host = level.isEmpty()
+        return level.isEmpty()
                 ? Collections.min(candidates, Comparator.comparing((Integer each) -> each, shares::compareLoads))
                 : best(number, level);
-        return placement.hosts().get(host).address();
     }
 
     private int best(int shard, List<Integer> hosts) {

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -38,8 +39,7 @@ import scala.jdk.javaapi.FutureConverters;
  * Pekko's question where shards go, answered by {@link Moves}: translates regions to addresses and back. The shard
  * coordinator calls it, from its own thread; an answer that cannot be given fails its future, which Pekko retries.
  */
-public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy
-        implements ShardCoordinator.StartableAllocationStrategy {
+public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
     private static final Set<MemberStatus> UP =
             Set.of(MemberStatus.up(), MemberStatus.shuttingDown(), MemberStatus.shutDown());
 
@@ -47,7 +47,6 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final NodeLease lease;
     private final Moves moves;
     private final Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> handOffs;
-    private final ActorSystem system;
     private final String typeName;
     private volatile @Nullable Answered last;
 
@@ -65,15 +64,9 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         this.cluster = Cluster.get(system);
         this.lease = NodeLease.of(Adapter.toTyped(system));
         this.moves = new Moves(settings.shards(), settings.movesAtOnce());
-        this.system = system;
         this.typeName = typeName;
         this.handOffs = handOffs;
         HostRoles.read(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
-    }
-
-    @Override
-    public void start() {
-        Takeover.hasten(system, typeName);
     }
 
     /**
@@ -89,19 +82,45 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                         : lease.othersEnded().thenApply(ended -> regionFor(shardId, currentShardAllocations)));
     }
 
-    private ActorRef regionFor(String shardId, Map<ActorRef, IndexedSeq<String>> currentShardAllocations) {
+    /** A region for each of these shards, which have none; nothing where {@link #allocateShard} would wait or fail. */
+    public Map<String, ActorRef> allocateShards(Set<String> shardIds, Map<ActorRef, IndexedSeq<String>> allocations) {
+        boolean mayPlace = lease.othersEnded().toCompletableFuture().isDone();
+        // A journal may remember shards of a cluster that had more.
+        SortedSet<ShardId> shards = shardIds(shardIds);
+        shards.removeIf(shard -> shard.number() >= moves.shards());
+        return mayPlace && !shards.isEmpty() ? regionsFor(shards, allocations) : Map.of();
+    }
+
+    /** The shards that are worth placing before anybody asks for them, as {@link Moves#placesAll} says. */
+    public List<String> neededSoon(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
-        Map<ActorRef, IndexedSeq<String>> onHosts = onHosts(state, currentShardAllocations);
+        SortedMap<String, Collection<ShardId>> hosted = hosted(onHosts(state, allocations));
+        return moves.placesAll(hosted, peers(state, typeName, hosted.keySet()))
+                ? IntStream.range(0, moves.shards()).mapToObj(Integer::toString).toList()
+                : List.of();
+    }
+
+    private ActorRef regionFor(String shardId, Map<ActorRef, IndexedSeq<String>> allocations) {
+        ActorRef region = regionsFor(shardIds(Set.of(shardId)), allocations).get(shardId);
+        if (region == null) {
+            throw new IllegalStateException("shard [" + shardId + "] has no host: none of "
+                    + hosted(onHosts(cluster.state(), allocations)).keySet() + " is up and reachable");
+        }
+        return region;
+    }
+
+    private Map<String, ActorRef> regionsFor(SortedSet<ShardId> shards, Map<ActorRef, IndexedSeq<String>> allocations) {
+        CurrentClusterState state = cluster.state();
+        Map<ActorRef, IndexedSeq<String>> onHosts = onHosts(state, allocations);
         SortedMap<String, ActorRef> regions = new TreeMap<>();
         onHosts.keySet().forEach(region -> regions.put(addressOf(region), region));
-        SortedMap<String, Collection<ShardId>> hosted = hosted(onHosts);
         List<Peer> peers = peers(state, typeName, regions.keySet());
-        ShardId shard = ShardId.parse(shardId);
-        return placement(regions.keySet(), peers)
-                .map(placement ->
-                        regions.get(moves.allocation(placement, hosted, peers).hostFor(shard)))
-                .orElseThrow(() -> new IllegalStateException(
-                        "shard [" + shardId + "] has no host: none of " + regions.keySet() + " is up and reachable"));
+        Map<String, ActorRef> homes = new TreeMap<>();
+        placement(regions.keySet(), peers)
+                .ifPresent(placement -> moves.allocation(placement, hosted(onHosts), peers)
+                        .hostsFor(shards)
+                        .forEach((shard, address) -> homes.put(shard.toString(), regions.get(address))));
+        return homes;
     }
 
     /** The shards that are due and at rest. Pekko begins to move them when the future is complete, and asks again meanwhile. */

@@ -62,6 +62,21 @@ public record Moves(int shards, int mostAtOnce) {
     }
 
     /**
+     * Whether to place all shards now, also those that nobody has asked for. A type that has needed the square root of them will need the rest, and each
+     * alone would cost a write to other nodes. Not on a single host, where a write costs little, nor while a member is still to come or to go: the
+     * shards would have to move again.
+     *
+     * @param hosted the shards on each registered address
+     */
+    public boolean placesAll(Map<String, ? extends Collection<ShardId>> hosted, Collection<Peer> peers) {
+        long placed = hosted.values().stream().mapToLong(Collection::size).sum();
+        return placed * placed >= shards
+                && hosted.size() > 1
+                && hosted.size() == peers.size()
+                && isSettled(hosted.keySet(), peers);
+    }
+
+    /**
      * The shards that should leave their host now, lowest number first: the {@linkplain Allocation#surplus() surplus}. None
      * while any member comes, goes or is unreachable, because the next change would move them
      * again, or while a host is not a member, because its shards are about to be given away.

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -153,6 +154,12 @@ final class Asks implements Extension {
     /** The time of an ask is up. */
     void expired(PendingAsk<?> ask) {
         expire(ask, tallies.expiredAsks);
+    }
+
+    /** Completes when those that are open now have ended, however. */
+    synchronized CompletableFuture<?> ended() {
+        sweep();
+        return CompletableFuture.allOf(slow.toArray(CompletableFuture[]::new));
     }
 
     /** How many other nodes have to answer. */

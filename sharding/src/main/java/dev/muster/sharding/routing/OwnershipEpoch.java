@@ -113,7 +113,7 @@ public final class OwnershipEpoch {
         return outputs;
     }
 
-    /** This node leaves the cluster, and the shard will be taken away: no question is answered any more, and no hand-off given up. */
+    /** The shard will be taken away in any case: no question is answered any more, and no hand-off given up. */
     public void leaves() {
         isLeaving = true;
     }

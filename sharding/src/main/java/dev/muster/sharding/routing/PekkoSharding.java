@@ -4,12 +4,14 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.coordinator.CoordinatorSingleton;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Props;
@@ -32,14 +34,12 @@ final class PekkoSharding {
             ShardingNode node, String typeName, Remember remember, Props owners, ShardingSettings settings) {
         ActorSystem system = node.system();
         Config all = system.settings().config().getConfig("pekko.cluster.sharding");
-        return ClusterSharding.get(system)
-                .start(
-                        typeName,
-                        owners,
-                        ClusterShardingSettings.create(settings(all, remember)),
-                        new EntityExtractor(settings.shards()),
-                        new ConsistentHashAllocation(system, settings, typeName, node.newHandOffs(typeName)::prepare),
-                        Stop.INSTANCE);
+        ClusterShardingSettings pekko = ClusterShardingSettings.create(settings(all, remember));
+        ConsistentHashAllocation allocation =
+                new ConsistentHashAllocation(system, settings, typeName, node.newHandOffs(typeName)::prepare);
+        Supplier<ActorRef> region = () -> ClusterSharding.get(system)
+                .start(typeName, owners, pekko, new EntityExtractor(settings.shards()), allocation, Stop.INSTANCE);
+        return CoordinatorSingleton.startBefore(region, system, typeName, pekko, allocation);
     }
 
     /** Where entities are remembered, Pekko takes the time-outs of its coordinator for the journal, too, and stops a shard after one. */

@@ -45,9 +45,16 @@ public final class Region {
     private final HeldMessages held;
     private final HotKeysFeed hotKeys;
     private final CompletableFuture<ActorRef> actor = new CompletableFuture<>();
-    private final AtomicReference<@Nullable CompletableFuture<Map<String, Address>>> asking = new AtomicReference<>();
+    private final AtomicReference<@Nullable CompletableFuture<Map<String, Home>>> asking = new AtomicReference<>();
     private final ToldRequests told = new ToldRequests(this);
     private volatile boolean isRegistered;
+
+    /**
+     * Where Pekko has started a shard.
+     *
+     * @param isAwake whether its owner actor runs, which takes a message for it
+     */
+    record Home(Address address, boolean isAwake) {}
 
     /** Nothing is hosted before {@link #start}. */
     Region(ShardingNode node, Hosting hosting, ShardingSettings settings) {
@@ -172,8 +179,8 @@ public final class Region {
             return CompletableFuture.completedFuture(Optional.of(known.address()));
         }
         String shard = extractor.shardOf(id).toString();
-        return owners().thenApply(
-                        owners -> Optional.ofNullable(owners.get(shard)).map(ConsistentHashAllocation::hostAndPort));
+        return owners().thenApply(owners -> Optional.ofNullable(owners.get(shard))
+                .map(home -> ConsistentHashAllocation.hostAndPort(home.address())));
     }
 
     /** How many shards this node hosts now. */
@@ -182,9 +189,9 @@ public final class Region {
     }
 
     /** The owner of each shard. Who asks while a query is under way shares its answer, so that a thousand ask once. */
-    CompletableFuture<Map<String, Address>> owners() {
-        CompletableFuture<Map<String, Address>> mine = new CompletableFuture<>();
-        CompletableFuture<Map<String, Address>> present = asking.compareAndExchange(null, mine);
+    CompletableFuture<Map<String, Home>> owners() {
+        CompletableFuture<Map<String, Home>> mine = new CompletableFuture<>();
+        CompletableFuture<Map<String, Home>> present = asking.compareAndExchange(null, mine);
         if (present != null) {
             return present.copy();
         }
@@ -202,13 +209,14 @@ public final class Region {
     }
 
     /** Pekko says nothing at all when one node does not answer in time, or nobody coordinates yet. */
-    private static Map<String, Address> byShard(ShardRegion.ClusterShardingStats stats) {
+    private static Map<String, Home> byShard(ShardRegion.ClusterShardingStats stats) {
         if (stats.getRegions().isEmpty()) {
             throw new IllegalStateException("the owners of shards are not known now: a node did not answer in time");
         }
-        Map<String, Address> owners = new TreeMap<>();
+        Map<String, Home> owners = new TreeMap<>();
         stats.getRegions()
-                .forEach((address, region) -> region.getStats().keySet().forEach(shard -> owners.put(shard, address)));
+                .forEach((address, region) -> region.getStats()
+                        .forEach((shard, actors) -> owners.put(shard, new Home(address, !actors.equals(0)))));
         return owners;
     }
 }

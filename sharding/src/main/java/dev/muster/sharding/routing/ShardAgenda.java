@@ -35,8 +35,6 @@ final class ShardAgenda {
     private final Set<Enter> open = ConcurrentHashMap.newKeySet();
 
     private @Nullable ActorRef actor;
-    /** A look at the store has shown that there is none. */
-    private boolean isNone;
 
     private enum Look implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
@@ -60,11 +58,6 @@ final class ShardAgenda {
         timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, Duration.ofMillis(pause));
     }
 
-    /** Whether entities of the shard may have to come by themselves. */
-    boolean mayExist() {
-        return actor != null || !isNone;
-    }
-
     /** Takes a message that concerns the agenda; false if it is none. */
     boolean receive(Object message) {
         if (message instanceof Enter enter) {
@@ -81,8 +74,6 @@ final class ShardAgenda {
         } else if (message instanceof LoadSnapshotResult result) {
             if (result.snapshot().isDefined()) {
                 opened();
-            } else {
-                isNone = true;
             }
         } else if (message instanceof LoadSnapshotFailed) {
             timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, LONG_PAUSE);

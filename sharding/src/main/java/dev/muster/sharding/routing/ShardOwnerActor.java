@@ -55,7 +55,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     /** Brings the shard to rest for a node, and says so to {@code starter}. */
     record Prepare(NodeId by, long round, ActorRef starter) implements NoSerializationVerificationNeeded {}
 
-    /** As {@link Prepare}, and this node leaves the cluster. */
+    /** As {@link Prepare}, but for good: the shard goes in any case. */
     record PrepareToLeave(ActorRef starter) implements NoSerializationVerificationNeeded {}
 
     /** A node has sent everything it will send, on one stream. */
@@ -78,6 +78,11 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private enum OpenRememberedEntities implements NoSerializationVerificationNeeded {
+        INSTANCE
+    }
+
+    /** Somebody who has sent to the shard does not say that nothing more comes. */
+    private enum Late implements NoSerializationVerificationNeeded {
         INSTANCE
     }
 
@@ -109,24 +114,12 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (host.isRemembered()) {
             openRememberedEntities();
         }
-        if (isStored()) {
+        if (path.region().hosting().protocol().isStored()) {
             agenda.begin();
         }
         path.hosts(host);
-        leaveWithNode();
         ActorRef self = getSelf();
         node.lease().granted().thenRun(() -> self.tell(Leased.INSTANCE, ActorRef.noSender()));
-    }
-
-    private boolean isStored() {
-        return path.region().hosting().protocol().isStored();
-    }
-
-    /** Called once others can see this host: so either the node sees it when it hands off all its shards, or this sees that the node leaves. */
-    private void leaveWithNode() {
-        if (node.isLeaving()) {
-            ownership.leaves();
-        }
     }
 
     /**
@@ -163,15 +156,11 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         }
     }
 
-    /** Nobody may want anything of the shard soon, so it is started at its new home here. */
     @Override
     public void postStop() {
         path.stops(host);
         host.end();
         carryOut(ownership.stopped());
-        if (isStored() && agenda.mayExist()) {
-            node.wake(path.region(), path.shard().number());
-        }
     }
 
     /** A {@link JournalActor} that fails is not restarted: the entity asks for a new one. */
@@ -203,7 +192,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(Gone.class, gone -> carryOut(ownership.gone(gone.node(), System.nanoTime())))
                 .match(Tick.class, tick -> carryOut(ownership.tick(System.nanoTime())))
                 .match(Begin.class, begin -> {})
-                .match(Stop.class, stop -> stop())
+                .match(Stop.class, stop -> stopAtRest())
+                .match(HandOffPrepared.class, atRest -> stop())
+                .matchEquals(Late.INSTANCE, late -> stop())
                 .match(Alone.class, alone -> host.leave())
                 .match(ShardHost.Empty.class, empty -> getContext().stop(getSelf()))
                 .matchAny(message -> {
@@ -214,7 +205,16 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .build();
     }
 
+    /** Pekko takes the shard away. It is at rest already if it moves for the balance, but not if this node leaves. */
+    private void stopAtRest() {
+        withdraw();
+        getTimers().startSingleTimer(Late.INSTANCE, Late.INSTANCE, ShardingNode.HAND_OFF_PATIENCE);
+        prepareToLeave(new PrepareToLeave(getSelf()));
+    }
+
     private void stop() {
+        getTimers().cancel(Late.INSTANCE);
+        preparing.removeIf(known -> known.starter().equals(getSelf()));
         withdraw();
         ownership.stops();
         path.stops(host);

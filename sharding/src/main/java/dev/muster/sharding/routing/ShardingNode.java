@@ -28,13 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -45,7 +42,6 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
-import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 
 /** What all entity types of one node share: who the node is, its streams to other nodes, and their {@link ControlActor}. Thread safe. */
@@ -72,7 +68,7 @@ public final class ShardingNode implements Incoming, Abilities {
 
     private final AtomicLong numbers = new AtomicLong();
     private final ActorRef controlActor;
-    private volatile boolean isLeaving;
+    private final Leaving leaving = new Leaving(this);
 
     private ShardingNode(ExtendedActorSystem system) {
         this.system = system;
@@ -90,8 +86,7 @@ public final class ShardingNode implements Incoming, Abilities {
     /** Starts what the node needs before its first entity type; once per actor system. */
     public static ShardingNode start(ActorSystem system) {
         ShardingNode node = new ShardingNode((ExtendedActorSystem) system);
-        CoordinatedShutdown.get(system)
-                .addTask(CoordinatedShutdown.PhaseBeforeClusterShutdown(), "muster-hand-off", node::handOffAll);
+        node.leaving.followShutdown();
         ExitSeen.awaitOnExit(system);
         return node;
     }
@@ -169,18 +164,13 @@ public final class ShardingNode implements Incoming, Abilities {
         return address.hasGlobalScope() ? memberAt(ConsistentHashAllocation.hostAndPort(address)) : Optional.of(self);
     }
 
-    /** Whether this node hands all its shards off, as it leaves the cluster. */
-    boolean isLeaving() {
-        return isLeaving;
-    }
-
     /**
      * Who takes questions to the owners of a type's shards: Pekko's region on this node. It ends before the node does, so a node that leaves
      * asks through any other member that hosts the type.
      */
     ActorRef locatorFor(Region region) {
         List<Member> others = new ArrayList<>();
-        if (isLeaving) {
+        if (leaving.hasBegun()) {
             cluster.state().getMembers().forEach(member -> {
                 if (member.status().equals(MemberStatus.up())
                         && !member.equals(cluster.selfMember())
@@ -362,26 +352,8 @@ public final class ShardingNode implements Incoming, Abilities {
         network.closed(node);
     }
 
-    /**
-     * Brings all shards of this node to rest, so that Pekko can move them when the node leaves. What is not at rest in time
-     * moves without it. A node that was downed has nobody to prepare the move with, and would only end later.
-     */
-    private CompletionStage<Done> handOffAll() {
-        boolean isAlone = members().stream().allMatch(self::equals);
-        List<CompletableFuture<Object>> asked = new ArrayList<>();
-        if (!isAlone && !cluster.isTerminated()) {
-            isLeaving = true;
-            regions.values()
-                    .forEach(region -> region.paths().forEach(path -> {
-                        ActorRef ownerActor = path.ownerActor();
-                        if (ownerActor != null) {
-                            asked.add(Patterns.askWithReplyTo(
-                                            ownerActor, ShardOwnerActor.PrepareToLeave::new, HAND_OFF_PATIENCE)
-                                    .toCompletableFuture());
-                        }
-                    }));
-        }
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).handle((all, late) -> Done.done());
+    Collection<Region> regions() {
+        return regions.values();
     }
 
     static NodeId idOf(UniqueAddress node) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
@@ -16,9 +17,9 @@ import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
 
 /**
- * Has the shards of one entity type started that have an agenda. Pekko starts a shard when somebody wants something of its entities; until then nobody
- * would see what is due in one whose node has gone. One of the nodes looks into those that nobody hosts: when there are others than before, and every
- * twenty seconds. A shard that only moves needs none of it: see {@link ShardOwnerActor#postStop}.
+ * Has the shards of one entity type started that have an agenda. A shard's owner actor starts when somebody wants something of its entities, or when the
+ * coordinator has moved it; until then nobody would see what is due, as after a stop of the whole cluster. One of the nodes looks into the shards without
+ * an owner actor: when there are other nodes than before, and every twenty seconds.
  */
 final class SleepingShardsActor extends AbstractActorWithTimers {
     private static final Duration TICK = Duration.ofSeconds(2);
@@ -44,7 +45,7 @@ final class SleepingShardsActor extends AbstractActorWithTimers {
     }
 
     /** These shards have a host. */
-    private record Hosted(Set<String> shards) {}
+    private record Hosted(Map<String, Region.Home> shards) {}
 
     private SleepingShardsActor(Region region) {
         this.region = region;
@@ -83,8 +84,8 @@ final class SleepingShardsActor extends AbstractActorWithTimers {
             roundNanos = nowNanos;
             ActorRef actor = getSelf();
             region.owners()
-                    .whenComplete((owners, failure) -> actor.tell(
-                            failure == null ? new Hosted(owners.keySet()) : Again.INSTANCE, ActorRef.noSender()));
+                    .whenComplete((owners, failure) ->
+                            actor.tell(failure == null ? new Hosted(owners) : Again.INSTANCE, ActorRef.noSender()));
         }
         int atOnce = Math.max(AT_ONCE, region.paths().size() / MOST_TICKS);
         for (int count = 0; count < atOnce && !unseen.isEmpty(); count++) {
@@ -92,12 +93,14 @@ final class SleepingShardsActor extends AbstractActorWithTimers {
         }
     }
 
-    private void begin(Set<String> hosted) {
+    private void begin(Map<String, Region.Home> hosted) {
         unseen.clear();
-        region.paths().stream()
-                .map(ShardPath::shard)
-                .filter(shard -> !hosted.contains(shard.toString()))
-                .forEach(shard -> unseen.add(shard.number()));
+        for (ShardPath path : region.paths()) {
+            Region.Home home = hosted.get(path.shard().toString());
+            if (home == null || !home.isAwake()) {
+                unseen.add(path.shard().number());
+            }
+        }
     }
 
     private void found(LoadSnapshotResult result) {

@@ -101,7 +101,7 @@ class ExplorerTest {
             case IGNORES_ROUNDS -> FLUSHED_LATE;
             case ANSWERS_WITHOUT_A_LEASE ->
                 Scenario.of(ONE_ON_EACH, 2).handingOff(1).changing(Change.JOINING);
-            case FORGETS_THAT_IT_LEAVES -> LEAVING_SLOWLY;
+            case FORGETS_THAT_IT_LEAVES, STOPS_BEFORE_IT_IS_AT_REST -> LEAVING_SLOWLY;
         };
     }
 

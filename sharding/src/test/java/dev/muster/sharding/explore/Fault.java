@@ -21,5 +21,7 @@ enum Fault {
     /** A node that joins answers who owns a shard although it has no lease yet. */
     ANSWERS_WITHOUT_A_LEASE,
     /** A node that leaves gives up a hand-off that takes long. */
-    FORGETS_THAT_IT_LEAVES
+    FORGETS_THAT_IT_LEAVES,
+    /** A node that leaves stops a shard when Pekko says so, without waiting for its senders. */
+    STOPS_BEFORE_IT_IS_AT_REST
 }

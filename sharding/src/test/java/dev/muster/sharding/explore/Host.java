@@ -47,6 +47,8 @@ final class Host {
     /** Whether it may act for entities. */
     boolean leased = true;
 
+    /** Pekko takes the shard away, which stops once it is at rest. */
+    boolean goes;
     /** The entities were told to leave. */
     boolean leaving;
     /** The round of the last close. */
@@ -91,6 +93,7 @@ final class Host {
         copy.ownership = ownership == null ? null : Machines.copy(ownership);
         copy.hosting = hosting;
         copy.leased = leased;
+        copy.goes = goes;
         copy.leaving = leaving;
         copy.round = round;
     }
@@ -101,7 +104,8 @@ final class Host {
                 + 4 * (leaving ? 1 : 0)
                 + (round << 32)
                 + 64L * (home + 1)
-                + (leased ? 8 : 0));
+                + (leased ? 8 : 0)
+                + (goes ? 1 << 17 : 0));
         digest.add(generation);
         Machines.digest(route, digest);
         digest.add(target + 8L * targetEpoch + 4096L * (drainTarget + 2) + (1L << 20) * drainEpoch);
@@ -133,6 +137,7 @@ final class Host {
         shard.clear();
         ownership = null;
         hosting = false;
+        goes = false;
         leaving = false;
         target = Agent.HELD;
         Arrays.fill(activations, Agent.NO_ACTIVATION);

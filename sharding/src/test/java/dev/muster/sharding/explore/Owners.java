@@ -38,7 +38,7 @@ final class Owners {
     void shard(Host host) {
         Item item = host.shard.remove(0);
         if (item.kind() == Kind.HAND_OFF) {
-            stop(host);
+            stopAtRest(host);
         } else {
             locate(host, item);
         }
@@ -78,18 +78,33 @@ final class Owners {
     void prepare(Host host) {
         world.handOffs++;
         if (host.ownership != null) {
-            List<Integer> members = world.hosts.stream()
-                    .filter(each -> each.alive)
-                    .map(each -> each.index)
-                    .toList();
-            if (world.isLeaving(host) && world.fault != Fault.FORGETS_THAT_IT_LEAVES) {
-                host.ownership.leaves();
-            }
-            carryOut(
-                    host,
-                    host.ownership.handOff(
-                            COORDINATOR, members.stream().map(world::id).toList(), 0));
+            carryOut(host, host.ownership.handOff(COORDINATOR, members(), 0));
         }
+    }
+
+    /** Pekko takes the shard away from a node that leaves, without any preparation. */
+    void depart() {
+        world.handOffs++;
+        begin();
+    }
+
+    private void stopAtRest(Host host) {
+        if (host.ownership == null || world.fault == Fault.STOPS_BEFORE_IT_IS_AT_REST) {
+            stop(host);
+            return;
+        }
+        host.goes = true;
+        if (world.fault != Fault.FORGETS_THAT_IT_LEAVES) {
+            host.ownership.leaves();
+        }
+        carryOut(host, host.ownership.handOff(world.id(host.index), members(), 0));
+    }
+
+    private List<NodeId> members() {
+        return world.hosts.stream()
+                .filter(each -> each.alive)
+                .map(each -> world.id(each.index))
+                .toList();
     }
 
     void surrender(Host host) {
@@ -179,12 +194,17 @@ final class Owners {
 
         @Override
         public void quiet(Quiet output) {
-            world.quiet = true;
+            if (host.goes) {
+                host.goes = false;
+                stop(host);
+            } else {
+                world.quiet = true;
+            }
         }
 
         @Override
         public void reopen(Reopen output) {
-            world.quiet = world.isLeaving(host);
+            world.quiet = false;
         }
 
         private void tell(int node, Item item) {

@@ -41,6 +41,7 @@ final class Runner {
             case LEASED -> owners.leased(host);
             case PASSIVATE -> entities.passivate(world.activation(step.a()));
             case PREPARE -> owners.prepare(host);
+            case DEPART -> owners.depart();
             case SURRENDER -> owners.surrender(host);
             case CRASH -> crash(host);
             case TICK -> tick(host, step.b());

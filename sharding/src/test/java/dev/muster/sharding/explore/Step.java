@@ -35,6 +35,8 @@ record Step(Kind kind, int a, int b) {
         PASSIVATE,
         /** A node (a) prepares a hand-off. */
         PREPARE,
+        /** A node (a) begins to leave the cluster. */
+        DEPART,
         /** A node (a) gives its hand-off up. */
         SURRENDER,
         /** A node (a) crashes. */

@@ -97,8 +97,12 @@ final class Steps {
             }
         }
         boolean hosts = host.ownership != null && !world.moving;
-        add(hosts && !world.quiet && world.handOffs < limits.handOffs(), Kind.PREPARE, host.index, 0);
-        add(hosts && world.handOffs > 0 && world.surrenders < limits.surrenders(), Kind.SURRENDER, host.index, 0);
+        boolean mayHandOff = hosts && !world.quiet && world.handOffs < limits.handOffs();
+        boolean departs = limits.change() == Scenario.Change.LEAVING;
+        add(mayHandOff && !departs, Kind.PREPARE, host.index, 0);
+        add(mayHandOff && departs && host.index == 0, Kind.DEPART, host.index, 0);
+        boolean mayTakeLong = host.ownership != null && (!world.moving || world.isLeaving(host));
+        add(mayTakeLong && world.handOffs > 0 && world.surrenders < limits.surrenders(), Kind.SURRENDER, host.index, 0);
         boolean mayCrash = limits.change() == Scenario.Change.CRASHING && world.crashes == 0;
         add(host.index == 0 && mayCrash, Kind.CRASH, host.index, 0);
         boolean waits = !host.held.isEmpty() && host.draining == null;

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,34 @@ final class AllocationTest {
             fleet.rest();
             assertThat(fleet.moved()).hasSize(share);
             assertShares(fleet, "leave to " + count);
+        }
+    }
+
+    @Test
+    void shards_that_are_placed_together_add_nothing_to_what_has_to_move() {
+        for (long seed = 0; seed < 200; seed++) {
+            Random random = new Random(seed);
+            List<Host> hosts = IntStream.range(0, 2 + random.nextInt(8))
+                    .mapToObj(host -> anyHost(host, random))
+                    .toList();
+            Placement placement = Placement.of(hosts, SHARDS);
+            Map<String, List<ShardId>> hosted = new TreeMap<>();
+            hosts.forEach(host -> hosted.put(host.address(), new ArrayList<>()));
+            SortedSet<ShardId> homeless = new TreeSet<>();
+            double share = random.nextDouble();
+            for (int shard = 0; shard < SHARDS; shard++) {
+                String anywhere = hosts.get(random.nextInt(hosts.size())).address();
+                (random.nextDouble() < share ? homeless : hosted.get(anywhere)).add(new ShardId(shard));
+            }
+            Allocation before = Allocation.of(placement, hosted);
+
+            Map<ShardId, String> homes = before.hostsFor(homeless);
+            homes.forEach((shard, host) -> hosted.get(host).add(shard));
+
+            assertThat(homes).as("seed %d", seed).containsOnlyKeys(homeless);
+            assertThat(Allocation.of(placement, hosted).surplus())
+                    .as("seed %d", seed)
+                    .hasSameSizeAs(before.surplus());
         }
     }
 

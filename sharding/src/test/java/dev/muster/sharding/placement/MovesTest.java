@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,6 +49,20 @@ final class MovesTest {
         hosted.get("a:1").removeAll(due);
         hosted.get("b:1").addAll(due);
         assertThat(many.due(placement, hosted, Set.of(), List.of(outdated, B))).isEmpty();
+    }
+
+    @Test
+    void all_shards_are_placed_once_enough_are_in_use_on_several_hosts_that_are_all_there() {
+        List<ShardId> six = IntStream.range(0, 6).mapToObj(ShardId::new).toList();
+        Map<String, List<ShardId>> hosted = Map.of("a:1", six, "b:1", List.of());
+
+        assertThat(MOVES.placesAll(hosted, List.of(A, B))).isTrue();
+        assertThat(MOVES.placesAll(Map.of("a:1", six.subList(0, 5), "b:1", List.of()), List.of(A, B)))
+                .isFalse();
+        assertThat(MOVES.placesAll(Map.of("a:1", six), List.of(A))).isFalse();
+        assertThat(MOVES.placesAll(hosted, List.of(A, B, C))).isFalse();
+        assertThat(MOVES.placesAll(hosted, List.of(A, new Peer(B.host(), Standing.CHANGING))))
+                .isFalse();
     }
 
     @Test
