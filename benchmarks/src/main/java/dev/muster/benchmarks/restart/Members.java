@@ -5,16 +5,17 @@ import dev.muster.benchmarks.load.Site;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.runtime.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** The nodes of one cluster, each in its own JVM, at addresses that they keep when they are restarted. */
 final class Members implements AutoCloseable {
@@ -24,6 +25,7 @@ final class Members implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     private final Contender contender;
+    private final Profile profile;
     private final int shards;
     private final int entities;
     private final Path folder = Files.createTempDirectory("muster-bench");
@@ -32,8 +34,10 @@ final class Members implements AutoCloseable {
     private OptionalInt ended = OptionalInt.empty();
 
     /** Starts {@code nodes} nodes at once and waits until all are members. */
-    Members(Contender contender, int nodes, int shards, int entities) throws IOException, InterruptedException {
+    Members(Contender contender, int nodes, int shards, int entities, Profile profile)
+            throws IOException, InterruptedException {
         this.contender = contender;
+        this.profile = profile;
         this.shards = shards;
         this.entities = entities;
         this.places = Machine.freePorts(nodes).stream()
@@ -59,10 +63,18 @@ final class Members implements AutoCloseable {
                 .with("entities", entities)
                 .with("folder", folder)
                 .with("places", places.stream().map(Place::address).collect(Collectors.joining(",")));
-        List<String> flags =
-                Stream.concat(FLAGS.stream(), contender.flags().stream()).toList();
+        List<String> flags = new ArrayList<>(FLAGS);
+        flags.addAll(contender.flags());
+        flags.add("-Dmuster.profile=" + profile.name().toLowerCase(Locale.ROOT));
         return Child.start(
                 contender.label() + " " + node, new Child.Launch(RestartNode.class, flags, OptionalInt.empty(), words));
+    }
+
+    /** Has each node ask all entities, so that these exist and it knows where. */
+    void fill() throws IOException, InterruptedException {
+        for (int node = 0; node < children.size(); node++) {
+            ask(node, "fill");
+        }
     }
 
     /** Has a node do something and returns what it found. */
@@ -70,10 +82,10 @@ final class Members implements AutoCloseable {
         return children.get(node).ask(command, Words.none(), LIMIT);
     }
 
-    /** All nodes but one ask entities at a fixed rate, for so long. */
-    List<Child> callWithout(int node, int rate, int seconds) throws IOException {
+    /** All other nodes ask entities at a fixed rate, for so long. */
+    List<Child> callWithout(List<Integer> nodes, int rate, int seconds) throws IOException {
         List<Child> callers = IntStream.range(0, children.size())
-                .filter(other -> other != node)
+                .filter(other -> !nodes.contains(other))
                 .mapToObj(children::get)
                 .toList();
         for (Child caller : callers) {
@@ -91,6 +103,11 @@ final class Members implements AutoCloseable {
     void kill(int node) {
         children.get(node).kill();
         ended = OptionalInt.of(node);
+    }
+
+    /** Holds a node still for good. */
+    void pause(int node) throws IOException, InterruptedException {
+        children.get(node).pause();
     }
 
     /** Has a node leave in good order, and waits until it has. */
@@ -114,6 +131,7 @@ final class Members implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        children.forEach(Child::kill);
         children.forEach(Child::close);
         Machine.delete(folder);
     }

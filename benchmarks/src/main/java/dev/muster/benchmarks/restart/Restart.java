@@ -7,6 +7,7 @@ import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.runtime.Profile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,10 +19,11 @@ import java.util.List;
  * once, when one asks new entities, one after the other; or after one node has started, when it asks many at once.
  */
 public final class Restart {
-    private static final List<String> MODES = List.of("quiet", "kill", "leave", "restart", "start", "burst");
+    private static final List<String> MODES = List.of("quiet", "kill", "leave", "restart", "silence", "start", "burst");
     private static final List<String> UNDER_LOAD = List.of("quiet", "kill", "leave", "restart");
     private static final int NODES = 3;
-    private static final int NOBODY = -1;
+    private static final int MANY_NODES = 5;
+    private static final List<Integer> SILENT = List.of(3, 4);
     /** Calls are under way when it happens. */
     private static final Duration BEFORE = Duration.ofSeconds(1);
 
@@ -61,19 +63,20 @@ public final class Restart {
 
     private void measure(Contender contender, List<String> modes) throws IOException, InterruptedException {
         if (modes.contains("burst")) {
-            try (Members members = new Members(contender, 1, shards, entities)) {
+            try (Members members = new Members(contender, 1, shards, entities, Profile.LOCAL)) {
                 afterStart(contender, members, "burst");
+            }
+        }
+        if (modes.contains("silence")) {
+            try (Members members = new Members(contender, MANY_NODES, shards, entities, Profile.LAN)) {
+                underLoad(contender, members, "silence");
             }
         }
         List<String> underLoad = modes.stream().filter(UNDER_LOAD::contains).toList();
         if (modes.contains("start") || !underLoad.isEmpty()) {
-            try (Members members = new Members(contender, NODES, shards, entities)) {
+            try (Members members = new Members(contender, NODES, shards, entities, Profile.LOCAL)) {
                 if (modes.contains("start")) {
                     afterStart(contender, members, "start");
-                }
-                if (!underLoad.isEmpty()) {
-                    members.ask(0, "fill");
-                    Thread.sleep(settle.toMillis());
                 }
                 for (String mode : underLoad) {
                     underLoad(contender, members, mode);
@@ -92,21 +95,30 @@ public final class Restart {
 
     /** The figures are those of the caller that fared worst. */
     private void underLoad(Contender contender, Members members, String mode) throws IOException, InterruptedException {
+        members.restartEnded();
+        members.ask(0, "fill");
+        Thread.sleep(settle.toMillis());
         int last = NODES - 1;
         List<Words> found = new ArrayList<>();
         switch (mode) {
-            case "kill" -> found.addAll(call(members, last, seconds, () -> members.kill(last)));
-            case "leave" -> found.addAll(call(members, last, seconds, () -> members.leave(last)));
+            case "kill" -> found.addAll(call(members, List.of(last), seconds, () -> members.kill(last)));
+            case "leave" -> found.addAll(call(members, List.of(last), seconds, () -> members.leave(last)));
             case "restart" -> {
                 for (int node = 0; node < NODES; node++) {
                     int restarted = node;
-                    found.addAll(call(members, node, 2 * seconds, () -> {
+                    found.addAll(call(members, List.of(node), 2 * seconds, () -> {
                         members.leave(restarted);
                         members.restartEnded();
                     }));
                 }
             }
-            default -> found.addAll(call(members, NOBODY, seconds, () -> {}));
+            case "silence" ->
+                found.addAll(call(members, SILENT, 2 * seconds, () -> {
+                    for (int node : SILENT) {
+                        members.pause(node);
+                    }
+                }));
+            default -> found.addAll(call(members, List.of(), seconds, () -> {}));
         }
         sheet.add(mode, "p99 ms", contender.label(), all(found, "p99").getMax() / 1e3);
         sheet.add(mode, "longest ms", contender.label(), all(found, "most").getMax() / 1e3);
@@ -122,16 +134,11 @@ public final class Restart {
         void happen() throws IOException, InterruptedException;
     }
 
-    /** In a whole cluster that is in use, all but {@code node} ask while {@code event} happens to it. */
-    private List<Words> call(Members members, int node, int callSeconds, Event event)
+    /** In a whole cluster that is in use, all but {@code nodes} ask while {@code event} happens to these. */
+    private List<Words> call(Members members, List<Integer> nodes, int callSeconds, Event event)
             throws IOException, InterruptedException {
-        if (members.restartEnded()) {
-            Thread.sleep(settle.toMillis());
-        }
-        for (int each = 0; each < NODES; each++) {
-            members.ask(each, "fill");
-        }
-        List<Child> callers = members.callWithout(node, rate, callSeconds);
+        members.fill();
+        List<Child> callers = members.callWithout(nodes, rate, callSeconds);
         Thread.sleep(BEFORE.toMillis());
         event.happen();
         List<Words> found = new ArrayList<>();
