@@ -41,8 +41,8 @@ class CrashIT {
         cluster.awaitAllUp();
         cluster.node("n3").kill();
 
-        cluster.await("a decision about n3", Cluster.PATIENCE, () -> !grounds(cluster)
-                .isEmpty());
+        cluster.await(
+                "a decision about n3", Cluster.PATIENCE, () -> !grounds(cluster).isEmpty());
 
         assertThat(grounds(cluster)).containsOnly("CRASH");
     }

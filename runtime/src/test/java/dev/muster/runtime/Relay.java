@@ -7,25 +7,46 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Passes the connections to one loopback port on to another. */
 final class Relay implements AutoCloseable {
-    private final ServerSocket server;
     private final int target;
     private final List<Socket> open = new CopyOnWriteArrayList<>();
     private final AtomicLong relayed = new AtomicLong();
+    private volatile ServerSocket server;
+    private volatile CompletableFuture<Void> passing = CompletableFuture.completedFuture(null);
 
-    private Relay(ServerSocket server, int target) {
-        this.server = server;
+    private Relay(int target) {
         this.target = target;
     }
 
     static Relay between(int port, int target) throws IOException {
-        Relay relay = new Relay(new ServerSocket(port, 50, InetAddress.getLoopbackAddress()), target);
-        start(relay::accept);
+        Relay relay = new Relay(target);
+        relay.listen(port);
         return relay;
+    }
+
+    /** Takes connections, also after it was closed. */
+    void listen(int port) throws IOException {
+        ServerSocket listening = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+        server = listening;
+        start(() -> accept(listening));
+    }
+
+    int port() {
+        return server.getLocalPort();
+    }
+
+    /** Keeps its connections, and passes nothing on until {@link #resume}. */
+    void hang() {
+        passing = new CompletableFuture<>();
+    }
+
+    void resume() {
+        passing.complete(null);
     }
 
     /** How many bytes have passed. */
@@ -41,10 +62,10 @@ final class Relay implements AutoCloseable {
         }
     }
 
-    private void accept() {
+    private void accept(ServerSocket listening) {
         try {
             while (true) {
-                Socket client = server.accept();
+                Socket client = listening.accept();
                 Socket behind = new Socket(InetAddress.getLoopbackAddress(), target);
                 open.addAll(List.of(client, behind));
                 start(() -> pass(client, behind));
@@ -62,6 +83,7 @@ final class Relay implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                passing.join();
                 relayed.addAndGet(count);
                 out.write(buffer, 0, count);
             }
