@@ -3,14 +3,18 @@ package dev.muster.runtime;
 import dev.muster.sharding.Workflow;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.cluster.sharding.ClusterSharding;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HostShard;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is due happens although nobody asks for anything. */
 class SleepingShardsTest {
-    private static final AtomicInteger WOKEN = new AtomicInteger();
+    private static final Set<String> WOKEN = ConcurrentHashMap.newKeySet();
 
     private static final class Sleeper extends Workflow<Sleeper, Sleeper.Plan> {
         record Plan() {}
@@ -18,7 +22,7 @@ class SleepingShardsTest {
         Sleeper() {
             step("sleep", plan -> pause(Duration.ofSeconds(3)));
             step("wake up", plan -> {
-                WOKEN.incrementAndGet();
+                WOKEN.add(id());
                 return nothing();
             });
         }
@@ -34,7 +38,23 @@ class SleepingShardsTest {
         try (Node node = sleepers.start()) {
             Awaitility.await("a workflow on " + node.self())
                     .atMost(Duration.ofMinutes(1))
-                    .until(() -> WOKEN.get() > 0);
+                    .until(() -> WOKEN.contains("a"));
+        }
+    }
+
+    @Test
+    void a_shard_that_has_a_home_but_no_request_is_looked_into(@TempDir Path data) {
+        Node.Builder sleepers = Node.named("sleepers").data(data).shards(1).entity(Sleeper.class, Sleeper::new);
+        try (Node node = sleepers.start()) {
+            node.entity(Sleeper.class, "b").await(Sleeper.start(new Sleeper.Plan()));
+        }
+
+        try (Node node = sleepers.start()) {
+            ClusterSharding.get(node.system())
+                    .shardRegion("Sleeper")
+                    .tell(new ShardCoordinator$Internal$HostShard("0"), ActorRef.noSender());
+
+            Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> WOKEN.contains("b"));
         }
     }
 

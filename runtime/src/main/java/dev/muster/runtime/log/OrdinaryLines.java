@@ -33,6 +33,8 @@ public final class OrdinaryLines {
             Pattern.compile(".*: Requested shard homes .*"),
             Pattern.compile(
                     ".*: The ShardCoordinator was unable to (get an initial|update a distributed) state within .*"),
+            // Questions for an owner, which are repeated. An application's own messages show as dead letters.
+            Pattern.compile(".*: Dropping \\[\\d+] buffered messages to shard .* during hand off .*"),
             // A connection ends with the node at its other end, or with this one. Failed handshakes are another cause.
             Pattern.compile("\\[outbound connection to .*] Upstream failed, cause: StreamTcpException: .*"),
             // It has been downed, which has been logged.

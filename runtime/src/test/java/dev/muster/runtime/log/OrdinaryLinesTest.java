@@ -30,6 +30,7 @@ class OrdinaryLinesTest {
                 "cluster.sharding.ShardRegion | Cart: No coordinator found to register. Probably, no seed-nodes configured and manual cluster or bootstrap join not performed? Total [3] buffered messages. | true",
                 "cluster.sharding.ShardRegion | Cart: Trying to register to coordinator at [x], but no acknowledgement. No buffered messages yet. [y] | true",
                 "cluster.sharding.ShardRegion | Cart: Requested shard homes [31] from coordinator at [x]. [6] total buffered messages. | true",
+                "cluster.sharding.ShardRegion | Cart: Dropping [1] buffered messages to shard [17] during hand off to avoid re-ordering | true",
                 "cluster.sharding.DDataShardCoordinator | Cart: The ShardCoordinator was unable to update a distributed state within 'updating-state-timeout': 1000 millis (retrying). | true",
                 "stream.Materializer | [outbound connection to [pekko://muster@a:1], message stream] Upstream failed, cause: StreamTcpException: The connection has been aborted | true",
                 "stream.Materializer | [outbound connection to [pekko://muster@a:1], message stream] Upstream failed, cause: SSLHandshakeException: certificate_expired | false",
