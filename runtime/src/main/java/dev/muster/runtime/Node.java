@@ -72,6 +72,7 @@ public final class Node implements AutoCloseable {
 
     private final NodeParts parts;
     private final Closing closing;
+    private final Callers callers;
     private final Consumers consumers;
     private final Readiness readiness = new Readiness();
     private volatile @Nullable WebServer web;
@@ -82,7 +83,9 @@ public final class Node implements AutoCloseable {
         this.parts = parts;
         this.closing = closing;
         this.consumers = consumers;
+        this.callers = Callers.of(parts.system());
         parts.requireHealth(readiness);
+        readiness.require("staying", () -> callers.isClosing() ? Optional.of("this node leaves") : Optional.empty());
     }
 
     /**
@@ -237,12 +240,21 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Leaves the cluster, hands the entities over and stops, within about twenty seconds. Any thread may call this, also a shutdown hook; each
-     * call returns once the node has stopped.
+     * Has {@code caller}, such as the application's own server, closed before the node begins to leave, by {@link #close} or as the JVM ends. So what it
+     * is still doing gets its answers. The last one added is closed first; none may close the node. A JVM that ends gives all of them twenty seconds.
+     */
+    public void closeFirst(AutoCloseable caller) {
+        callers.add(caller);
+    }
+
+    /**
+     * Lets its {@linkplain #closeFirst callers} and pages finish. Then hands the entities over, leaves the cluster and stops, within about twenty
+     * seconds. Any thread may call this, also a shutdown hook; each call returns once the node has stopped.
      */
     @Override
     public void close() {
         isClosed = true;
+        callers.close();
         closing.close();
     }
 
@@ -296,6 +308,7 @@ public final class Node implements AutoCloseable {
         pages.accept(this, routes);
         try {
             web = closing.add(WebServer.start(settings.host(), settings.port(), settings.names(), routes));
+            callers.add(web::drain);
         } catch (IOException e) {
             throw Launch.bindFailure("muster.web-port", settings.host(), settings.port(), e);
         }

@@ -28,7 +28,10 @@ class NodeConfigTest {
     @ParameterizedTest
     @EnumSource(Profile.class)
     void every_tuned_key_is_one_that_pekko_reads(Profile profile) {
-        assertThat(NodeConfig.tuned(profile.timings()).keySet()).allMatch(REFERENCE::hasPathOrNull);
+        assertThat(NodeConfig.tuned(profile.timings()).keySet())
+                .map(key ->
+                        key.replaceFirst("(\\.phases\\..*)\\.timeout$", "$1")) // each phase of a shutdown may have one
+                .allMatch(REFERENCE::hasPathOrNull);
     }
 
     @Test

@@ -43,6 +43,8 @@ public final class WebServer implements AutoCloseable {
     private static final int MAX_DRAINED_BYTES = 1024 * 1024;
 
     private static final Logger log = OneLineLogger.of(WebServer.class);
+    private static final String HANDLER = "muster-web-handler";
+    private static final long DRAIN_SECONDS = 5;
     private static final int THREADS = 16;
     private static final int WAITING_REQUESTS = 256;
     private static final long REFRESH_MILLIS = 200;
@@ -75,12 +77,7 @@ public final class WebServer implements AutoCloseable {
 
     private static ThreadPoolExecutor handlers() {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                THREADS,
-                THREADS,
-                10,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(WAITING_REQUESTS),
-                daemon("muster-web-handler"));
+                THREADS, THREADS, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_REQUESTS), daemon(HANDLER));
         threads.allowCoreThreadTimeOut(true);
         return threads;
     }
@@ -108,6 +105,14 @@ public final class WebServer implements AutoCloseable {
     public URI address() {
         return URI.create(
                 "http://" + policy.host().inUri() + ":" + server.getAddress().getPort());
+    }
+
+    /** Refuses new requests but the quick ones, and gives those that have begun five seconds to finish. A handler does not wait for itself. */
+    public void drain() throws InterruptedException {
+        handlers.shutdown();
+        if (!Thread.currentThread().getName().equals(HANDLER)) {
+            handlers.awaitTermination(DRAIN_SECONDS, TimeUnit.SECONDS);
+        }
     }
 
     /** Stops listening and ends every event stream; returns within about a second. */
@@ -202,10 +207,8 @@ public final class WebServer implements AutoCloseable {
         try {
             executor.execute(() -> guard(exchange, () -> answer(exchange, route, request, headers)));
         } catch (RejectedExecutionException e) {
-            send(
-                    exchange,
-                    WebResponse.problem(503, "too many requests wait already").with("Retry-After", "5"),
-                    headers);
+            String why = handlers.isShutdown() ? "the node is closing" : "too many requests wait already";
+            send(exchange, WebResponse.problem(503, why).with("Retry-After", "5"), headers);
         }
     }
 
