@@ -10,11 +10,11 @@ import java.util.function.Supplier;
 import org.apache.pekko.Version;
 import org.apache.pekko.actor.ActorCell;
 import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.ActorRefWithCell;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Deploy;
 import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.RepointableActorRef;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Terminate$;
@@ -94,13 +94,14 @@ public final class CoordinatorSingleton {
         try {
             Method lazy = ClusterSharding.class.getDeclaredMethod("guardian");
             lazy.setAccessible(true);
-            ActorRefWithCell guardian = (ActorRefWithCell) lazy.invoke(ClusterSharding.get(system));
+            RepointableActorRef guardian = (RepointableActorRef) lazy.invoke(ClusterSharding.get(system));
             Duration patience = DurationConverters.toJava(
                     system.settings().CreationTimeout().duration());
             Patterns.ask(guardian, new Identify(0), patience)
                     .toCompletableFuture()
                     .join();
-            return (ActorCell) guardian.underlying();
+            // Unlike underlying(), this is set before the first message is handled.
+            return (ActorCell) guardian.lookup();
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot reach the guardian of Pekko " + Version.current(), e);
         }
