@@ -21,6 +21,10 @@ import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.consumer.EventConsumer;
 import dev.muster.runtime.consumer.Sender;
 import dev.muster.runtime.consumer.Sql;
+import dev.muster.runtime.coordination.Cells;
+import dev.muster.runtime.coordination.Coordination;
+import dev.muster.runtime.coordination.Leadership;
+import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.timeline.Timeline;
@@ -74,16 +78,18 @@ public final class Node implements AutoCloseable {
     private final Closing closing;
     private final Callers callers;
     private final Consumers consumers;
+    private final @Nullable Coordination coordination;
     private final Readiness readiness = new Readiness();
     private volatile @Nullable WebServer web;
     private volatile Duration startTime = Duration.ZERO;
     private volatile boolean isClosed;
 
-    private Node(NodeParts parts, Closing closing, Consumers consumers) {
+    private Node(NodeParts parts, Closing closing, Consumers consumers, Coordination.@Nullable Setup setup) {
         this.parts = parts;
         this.closing = closing;
         this.consumers = consumers;
         this.callers = Callers.of(parts.system());
+        this.coordination = setup == null ? null : setup.attach(parts.system(), parts.sharding());
         parts.requireHealth(readiness);
         readiness.require("staying", () -> callers.isClosing() ? Optional.of("this node leaves") : Optional.empty());
     }
@@ -143,6 +149,36 @@ public final class Node implements AutoCloseable {
      */
     public EventConsumer consumer(String name) {
         return consumers.consumer(this, name);
+    }
+
+    /** Locks and semaphores with fencing tokens. Needs {@link Builder#coordination}. */
+    public Locks locks() {
+        return coordination().locks();
+    }
+
+    /** Stored values with compare-and-set. Needs {@link Builder#coordination}. */
+    public Cells cells() {
+        return coordination().cells();
+    }
+
+    /**
+     * Runs a subject on exactly one of the nodes that call this with the same name, and starts it again when it fails or its node goes. Returns at once.
+     * Needs {@link Builder#coordination}.
+     *
+     * @param name 1 to 200 characters
+     * @throws IllegalStateException if this node is a candidate for that name already, or stops
+     */
+    public Leadership lead(String name, Leadership.Subject subject) {
+        return coordination().lead(name, subject);
+    }
+
+    private Coordination coordination() {
+        if (coordination == null) {
+            throw new IllegalStateException(
+                    "locks, leaders and cells need a store that all nodes share: start each node with coordination(),"
+                            + " and with the same data(...) or cassandra(...)");
+        }
+        return coordination;
     }
 
     /** Replicated counters: written here at once, seen elsewhere soon. */
@@ -258,13 +294,14 @@ public final class Node implements AutoCloseable {
         closing.close();
     }
 
-    private static Node open(Launch planned, Consumers consumers, BiConsumer<Node, Routes> pages) {
+    private static Node open(
+            Launch planned, Consumers consumers, Coordination.@Nullable Setup setup, BiConsumer<Node, Routes> pages) {
         long beginNanos = System.nanoTime();
         Launch launch = planned.checked();
         JoinDeadline deadline = new JoinDeadline(launch.settings().network().joinTimeout());
         while (true) {
             try {
-                Node node = open(launch, consumers, pages, deadline);
+                Node node = open(launch, consumers, setup, pages, deadline);
                 node.startTime = Duration.ofNanos(System.nanoTime() - beginNanos);
                 return node;
             } catch (JoinDeadline.Dissolved dissolved) {
@@ -277,10 +314,14 @@ public final class Node implements AutoCloseable {
     }
 
     private static Node open(
-            Launch launch, Consumers consumers, BiConsumer<Node, Routes> pages, JoinDeadline deadline) {
+            Launch launch,
+            Consumers consumers,
+            Coordination.@Nullable Setup setup,
+            BiConsumer<Node, Routes> pages,
+            JoinDeadline deadline) {
         Closing closing = new Closing();
         try {
-            Node node = new Node(NodeParts.open(launch, closing), closing, consumers);
+            Node node = new Node(NodeParts.open(launch, closing), closing, consumers, setup);
             consumers.attach(node, node.parts.sharding()::storedName);
             node.serve(pages);
             node.parts.join(deadline);
@@ -320,6 +361,7 @@ public final class Node implements AutoCloseable {
         private final List<EntityType<?>> types = new ArrayList<>();
         private final List<ConsumerDefinition<?>> consumers = new ArrayList<>();
         private @Nullable TlsSettings tls;
+        private boolean hasCoordination;
         private BiConsumer<Node, Routes> pages = (node, routes) -> {};
 
         private Builder(String clusterName) {
@@ -483,6 +525,15 @@ public final class Node implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Serves {@linkplain Node#locks locks}, {@linkplain Node#lead leaders} and {@linkplain Node#cells cells}. They are stored, so the node opens its
+         * store, and joins only nodes that share it.
+         */
+        public Builder coordination() {
+            hasCoordination = true;
+            return this;
+        }
+
         /** Into how many groups entities are divided; the same on every node. */
         public Builder shards(int shards) {
             return set("muster.shards", shards);
@@ -512,7 +563,11 @@ public final class Node implements AutoCloseable {
             Consumers started = new Consumers(consumers);
             List<EntityType<?>> all = new ArrayList<>(types);
             all.addAll(started.types());
-            return OwnClassLoader.inPlace(() -> open(Launch.of(values, tls, all), started, pages));
+            Coordination.Setup setup = hasCoordination ? new Coordination.Setup() : null;
+            if (setup != null) {
+                all.addAll(setup.types());
+            }
+            return OwnClassLoader.inPlace(() -> open(Launch.of(values, tls, all), started, setup, pages));
         }
 
         /**

@@ -84,6 +84,26 @@ public final class WireCodec {
         return MAPPER.getTypeFactory();
     }
 
+    /**
+     * The name and the version of a type that is in no protocol.
+     *
+     * @throws IllegalArgumentException if it is not made of what may be stored
+     */
+    public static String storedName(Class<?> type) {
+        String name = new WireShape("").describe(types().constructType(type), WireNames.readable(type));
+        return WireNames.version(type) == 1 ? name : name + " version " + WireNames.version(type);
+    }
+
+    /** Encodes a value of a type that {@link #storedName} accepts. */
+    public static byte[] encodeValue(Class<?> type, Object value) {
+        return encode(types().constructType(type), value, type.getSimpleName());
+    }
+
+    /** Decodes what {@link #encodeValue} has made. */
+    public static @Nullable Object decodeValue(Class<?> type, byte[] bytes) {
+        return decode(types().constructType(type), bytes, type.getSimpleName());
+    }
+
     /** Encodes a value; {@code what} names it in the failure. */
     static byte[] encode(JavaType type, @Nullable Object value, String what) {
         try {

@@ -1,0 +1,26 @@
+package dev.muster.runtime.coordination;
+
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Wire;
+
+/** Stores one {@link CellState}. Reads come from memory: while the node has a lease, no other instance can have written. */
+@Wire("muster-cell")
+final class CellEntity extends DurableEntity<CellEntity, CellState> {
+    @Wire("Read")
+    record Read() implements Request<CellEntity, CellState.Content> {}
+
+    @Wire("Write")
+    record Write(long writer, CellState.Content next) implements Request<CellEntity, CellState.WriteResult> {}
+
+    CellEntity() {
+        super(CellState.EMPTY);
+        on(Read.class, read -> reply(state().content()));
+        on(Write.class, write -> {
+            CellState next = state().written(write.writer(), write.next());
+            CellState.WriteResult result =
+                    next.resultOf(write.writer(), write.next().version());
+            return next.equals(state()) ? reply(result) : save(next).thenReply(stored -> result);
+        });
+    }
+}

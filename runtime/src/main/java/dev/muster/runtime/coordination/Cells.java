@@ -1,0 +1,30 @@
+package dev.muster.runtime.coordination;
+
+import dev.muster.sharding.Sharding;
+import dev.muster.sharding.value.ValueCodec;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+
+/** The cells of a cluster. Thread safe. */
+public final class Cells {
+    private final Sharding sharding;
+    private final BooleanSupplier hasStopped;
+
+    Cells(Sharding sharding, BooleanSupplier hasStopped) {
+        this.sharding = sharding;
+        this.hasStopped = hasStopped;
+    }
+
+    /**
+     * A cell, which is empty until it is written. Asks nobody yet.
+     *
+     * @param name 1 to 200 characters
+     * @param type anything that the state of an entity may be; put collections into a record
+     * @throws IllegalArgumentException if the name or the type is not usable
+     */
+    public <T> Cell<T> get(String name, Class<T> type) {
+        Objects.requireNonNull(type, "the type of a cell must not be null");
+        return new Cell<>(
+                sharding.entity(CellEntity.class, Coordination.checked(name)), new ValueCodec<>(type), hasStopped);
+    }
+}

@@ -1,0 +1,101 @@
+package dev.muster.runtime.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.runtime.Node;
+import dev.muster.runtime.StartFailure;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NodesComeAndGoTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    @TempDir
+    private Path data;
+
+    private final List<Node> nodes = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        nodes.forEach(Node::close);
+    }
+
+    @Test
+    void after_a_full_stop_locks_are_free_tokens_are_higher_and_cells_are_there() {
+        Node before = start(builder().coordination());
+        Lock held = before.locks().acquire("bills", PATIENCE);
+        before.cells().get("motto", String.class).set("stays");
+        CompletableFuture<Lock> waiter =
+                CompletableFuture.supplyAsync(() -> before.locks().acquire("bills", Duration.ofDays(1)));
+
+        before.close();
+
+        assertThat(held.isHeld()).isFalse();
+        assertThat(waiter).failsWithin(PATIENCE).withThrowableThat().withMessageContaining("stopping");
+        assertThatThrownBy(before.cells().get("motto", String.class)::get).hasMessageContaining("has stopped");
+        held.close();
+        Node after = start(builder().coordination());
+        assertThat(after.locks().tryAcquire("bills").orElseThrow().token()).isGreaterThan(held.token());
+        assertThat(after.cells().get("motto", String.class).get()).contains("stays");
+    }
+
+    @Test
+    void a_node_that_leaves_closes_its_subject_before_the_next_starts_and_loses_its_locks() {
+        Node first = start(builder().coordination());
+        Node second = start(builder().coordination().seeds(addressOf(first)));
+        List<String> steps = new CopyOnWriteArrayList<>();
+        Leadership.Subject subject = term -> {
+            steps.add("start");
+            return () -> steps.add("close");
+        };
+        first.lead("scheduler", subject);
+        await().atMost(PATIENCE).until(() -> !steps.isEmpty());
+        Leadership next = second.lead("scheduler", subject);
+        Lock held = first.locks().acquire("bills", PATIENCE);
+        assertThat(second.locks().tryAcquire("bills")).isEmpty();
+        assertThatThrownBy(() -> start(
+                        builder().coordination().data(data.resolve("other")).seeds(addressOf(first))))
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContaining("the same data folder");
+
+        first.close();
+
+        await().atMost(PATIENCE).until(() -> steps.size() >= 3 && next.term().isPresent());
+        assertThat(String.join(" ", steps)).matches("start( close start)+( close)?");
+        assertThat(second.locks().acquire("bills", PATIENCE).token()).isGreaterThan(held.token());
+    }
+
+    @Test
+    void a_node_without_coordination_has_no_store_says_so_and_is_joined_by_a_release_with_it() {
+        Node former = start(builder());
+        assertThatThrownBy(former::locks).hasMessageContainingAll("a store that all nodes share", "coordination()");
+        assertThat(data).isEmptyDirectory();
+
+        Node next = start(builder().coordination().seeds(addressOf(former)));
+
+        assertThat(next.locks().acquire("bills", PATIENCE).token()).isPositive();
+    }
+
+    private Node.Builder builder() {
+        return Node.named("locks").port(0).data(data).joinTimeout(PATIENCE);
+    }
+
+    private Node start(Node.Builder builder) {
+        Node node = builder.start();
+        nodes.add(node);
+        return node;
+    }
+
+    private static String addressOf(Node node) {
+        return node.self().node().address();
+    }
+}

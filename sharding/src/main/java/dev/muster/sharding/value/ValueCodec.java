@@ -1,0 +1,41 @@
+package dev.muster.sharding.value;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.WireCodec;
+import java.util.Objects;
+
+/** Encodes the values of one type as the states of entities are encoded. Thread safe. */
+public final class ValueCodec<T> {
+    private final Class<T> type;
+    private final String typeName;
+
+    /**
+     * For one type.
+     *
+     * @throws IllegalArgumentException if an entity could not store the type
+     */
+    public ValueCodec(Class<T> type) {
+        if (type.isPrimitive()) {
+            throw new IllegalArgumentException("the type must be a class, such as Long.class, was " + type);
+        }
+        this.type = type;
+        this.typeName = WireCodec.storedName(type);
+    }
+
+    /** The stable name of the type, with its version if that is not the first. */
+    public String typeName() {
+        return typeName;
+    }
+
+    /** Fails with {@link UnserializableMessage} if the value could not be read again. */
+    public byte[] encode(T value) {
+        byte[] bytes = WireCodec.encodeValue(type, value);
+        decode(bytes);
+        return bytes;
+    }
+
+    /** Fails with {@link UnserializableMessage} if the bytes are no value of the type. */
+    public T decode(byte[] bytes) {
+        return type.cast(Objects.requireNonNull(WireCodec.decodeValue(type, bytes)));
+    }
+}
