@@ -1,0 +1,55 @@
+package dev.muster.runtime.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Stands in this module for the kit's checker of linearizability. */
+class CoordinationSimulationTest {
+    private static final int SEEDS = 10_000;
+
+    @Test
+    void locks_are_linearizable_fair_and_never_left_behind() {
+        assertThat(firstFailure(seed -> new LockRun(seed, Defect.NONE).run())).isEmpty();
+    }
+
+    @Test
+    void cells_are_linearizable() {
+        assertThat(firstFailure(seed -> new CellRun(seed, Defect.NONE).run())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"NONE", "FORMER_OWNER_ANSWERS", "RETRY_IS_A_NEW_WRITER", "WRITE_IGNORES_VERSION"})
+    void a_defect_of_locks_is_found(Defect defect) {
+        assertThat(firstFailure(seed -> new LockRun(seed, defect).run())).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            names = {
+                "STORE_HAS_NO_FENCE",
+                "ANSWER_BEFORE_WRITE",
+                "FORMER_OWNER_ANSWERS",
+                "RETRY_IS_A_NEW_WRITER",
+                "WRITE_IGNORES_VERSION"
+            })
+    void a_defect_of_cells_is_found(Defect defect) {
+        assertThat(firstFailure(seed -> new CellRun(seed, defect).run())).contains("not linearizable");
+    }
+
+    private static String firstFailure(LongConsumer run) {
+        for (long seed = 0; seed < SEEDS; seed++) {
+            try {
+                run.accept(seed);
+            } catch (AssertionError broken) {
+                return "seed " + seed + ": " + broken.getMessage();
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,66 @@
+package dev.muster.suites.locks;
+
+import dev.muster.runtime.Node;
+import dev.muster.runtime.coordination.Lock;
+import dev.muster.runtime.coordination.Term;
+import dev.muster.testkit.NodeSetup;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Starts a node with coordination, and keeps what it holds between the calls of a test. */
+final class Holder implements NodeSetup {
+    private static final Map<String, Lock> LOCKS = new ConcurrentHashMap<>();
+    private static final AtomicInteger SUBJECTS = new AtomicInteger();
+    private static volatile Term term;
+
+    @Override
+    public void prepare(String name, Node.Builder node) {
+        node.coordination();
+    }
+
+    static long acquire(Node node, String name, Duration wait) {
+        Lock lock = node.locks().acquire(name, wait);
+        LOCKS.put(name, lock);
+        return lock.token();
+    }
+
+    static Lock lock(String name) {
+        return LOCKS.get(name);
+    }
+
+    static void lead(Node node) {
+        node.lead("scheduler", begun -> {
+            term = begun;
+            SUBJECTS.incrementAndGet();
+            return SUBJECTS::decrementAndGet;
+        });
+    }
+
+    static boolean hasSubject() {
+        return SUBJECTS.get() > 0;
+    }
+
+    static Term term() {
+        return term;
+    }
+
+    /** Writes under the lock "bills" as the manual does; returns whether the table took it. */
+    static boolean bill(String url) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url);
+                Statement schema = connection.createStatement()) {
+            schema.execute("CREATE TABLE IF NOT EXISTS run AS SELECT 0 AS token");
+            try (PreparedStatement update = connection.prepareStatement("UPDATE run SET token = ? WHERE token <= ?")) {
+                update.setLong(1, lock("bills").token());
+                update.setLong(2, lock("bills").token());
+                return update.executeUpdate() == 1;
+            }
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package dev.muster.suites.locks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.faults.FaultKind;
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.history.Checks;
+import dev.muster.testkit.history.History;
+import dev.muster.testkit.history.Verdict;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Locks, leaders and cells between real processes. */
+@ClusterTest(nodes = 3, setup = Holder.class)
+class LocksIT {
+    private static final Duration LONG_PAUSE = Duration.ofSeconds(30);
+
+    @Test
+    @Tag("smoke")
+    void the_lock_and_the_term_of_a_killed_node_go_to_others(Cluster cluster) {
+        ClusterNode holder = cluster.node("n3");
+        long token = holdAndLead(cluster, holder);
+        long term = holder.call(node -> Holder.term().token());
+
+        holder.kill();
+
+        assertThat(acquire(cluster.node("n2"))).isGreaterThan(token);
+        awaitTermAfter(cluster, term);
+    }
+
+    @Test
+    @Tag("chaos")
+    void a_holder_that_wakes_from_a_long_pause_knows_it_and_its_token_is_refused(
+            Cluster cluster, History history, @TempDir Path folder) throws SQLException {
+        String url = "jdbc:sqlite:" + folder.resolve("bills.db");
+        ClusterNode holder = cluster.node("n3");
+        ClusterNode next = cluster.node("n2");
+        holdAndLead(cluster, holder);
+        long term = holder.call(node -> Holder.term().token());
+        assertThat(holder.<Boolean>call(node -> Holder.lock("bills").isHeld() && Holder.bill(url)))
+                .isTrue();
+
+        try (Contenders contenders = new Contenders(cluster, history)) {
+            contenders.awaitProgress();
+            pauseBetweenWrites(holder);
+            acquire(next);
+            awaitTermAfter(cluster, term);
+            cluster.during("the next holder writes", LONG_PAUSE, () -> next.call(node -> Holder.bill(url)));
+            holder.resume();
+
+            assertThat(holder.<List<Boolean>>call(node -> List.of(
+                            Holder.lock("bills").isHeld(), !Holder.term().isOver(), Holder.bill(url))))
+                    .containsOnly(false);
+            cluster.await("its subject is closed", Cluster.PATIENCE, () -> holder.call(node -> !Holder.hasSubject()));
+            replace(cluster, holder);
+            contenders.awaitProgress();
+        }
+        requireLinearizable(cluster, history);
+    }
+
+    @Test
+    @Tag("chaos")
+    @ClusterTest(nodes = 3, setup = Holder.class, faults = FaultKind.CLOCK)
+    void histories_are_linearizable_while_clocks_jump_and_each_node_is_killed(Cluster cluster, History history) {
+        cluster.awaitAllUp();
+        try (Contenders contenders = new Contenders(cluster, history)) {
+            for (ClusterNode victim : cluster.nodes()) {
+                victim.clock().jump(Duration.ofHours(1));
+                cluster.anyOther(victim).clock().jump(Duration.ofHours(-2));
+                contenders.awaitProgress();
+                victim.kill();
+                victim.restart();
+                cluster.awaitAllUp();
+            }
+            contenders.awaitProgress();
+        }
+        requireLinearizable(cluster, history);
+    }
+
+    @Test
+    @Tag("chaos")
+    @ClusterTest(nodes = 3, setup = Holder.class, faults = FaultKind.CUT)
+    void histories_are_linearizable_while_a_node_is_not_heard_or_hears_nobody(Cluster cluster, History history) {
+        cluster.awaitAllUp();
+        ClusterNode victim = cluster.node("n3");
+        List<ClusterNode> others = cluster.nodes("n1", "n2");
+        List<Consumer<ClusterNode>> cuts = List.of(
+                other -> cluster.network().cut(victim, other),
+                other -> cluster.network().cut(other, victim));
+        try (Contenders contenders = new Contenders(cluster, history)) {
+            for (Consumer<ClusterNode> cut : cuts) {
+                acquire(victim);
+                contenders.awaitProgress();
+                others.forEach(cut);
+                acquire(others.get(0));
+                assertThat(victim.<Boolean>call(node -> Holder.lock("bills").isHeld()))
+                        .isFalse();
+                others.get(0).run(node -> Holder.lock("bills").close());
+                cluster.network().heal();
+                replace(cluster, victim);
+            }
+            contenders.awaitProgress();
+        }
+        requireLinearizable(cluster, history);
+    }
+
+    @Test
+    @Tag("chaos")
+    @ClusterTest(nodes = 2, setup = Holder.class)
+    void the_oldest_candidate_follows_a_leader_that_leaves_though_another_has_waited_longer(Cluster cluster) {
+        cluster.awaitAllUp();
+        ClusterNode leader = cluster.node("n2");
+        ClusterNode oldest = cluster.node("n1");
+        ClusterNode youngest = cluster.start();
+        cluster.awaitAllUp();
+        leader.run(Holder::lead);
+        cluster.await("it leads", Cluster.PATIENCE, () -> leader.call(node -> Holder.hasSubject()));
+        for (ClusterNode candidate : List.of(youngest, oldest)) {
+            candidate.run(Holder::lead);
+            cluster.during(
+                    "a candidate waits", Duration.ofSeconds(3), () -> candidate.call(node -> !Holder.hasSubject()));
+        }
+
+        leader.stop();
+
+        cluster.await("the oldest leads", Cluster.PATIENCE, () -> oldest.call(node -> Holder.hasSubject()));
+        assertThat(youngest.<Boolean>call(node -> Holder.term() == null)).isTrue();
+    }
+
+    private static long holdAndLead(Cluster cluster, ClusterNode holder) {
+        cluster.awaitAllUp();
+        holder.run(Holder::lead);
+        cluster.await("it leads", Cluster.PATIENCE, () -> holder.call(node -> Holder.hasSubject()));
+        cluster.nodes("n1", "n2").forEach(other -> other.run(Holder::lead));
+        return acquire(holder);
+    }
+
+    private static long acquire(ClusterNode on) {
+        return on.call(node -> Holder.acquire(node, "bills", Cluster.PATIENCE));
+    }
+
+    private static void awaitTermAfter(Cluster cluster, long token) {
+        cluster.await(
+                "one of the others leads",
+                Cluster.PATIENCE,
+                () -> cluster.nodes("n1", "n2").stream()
+                                .filter(other -> other.call(node ->
+                                        Holder.hasSubject() && Holder.term().token() > token))
+                                .count()
+                        == 1);
+    }
+
+    /** A process that stands still inside a write keeps the embedded store locked for all. */
+    private static void pauseBetweenWrites(ClusterNode victim) throws SQLException {
+        String file = victim.call(node -> node.settings()
+                .storage()
+                .data()
+                .resolve("journal.db")
+                .toAbsolutePath()
+                .toString());
+        try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file + "?busy_timeout=60000");
+                Statement statement = connection.createStatement()) {
+            statement.execute("BEGIN IMMEDIATE");
+            victim.pause();
+        }
+    }
+
+    private static void replace(Cluster cluster, ClusterNode removed) {
+        removed.awaitTerminated(Cluster.PATIENCE);
+        removed.kill();
+        removed.restart();
+        cluster.awaitAllUp();
+    }
+
+    private static void requireLinearizable(Cluster cluster, History history) {
+        Verdict verdict = Checks.registers(history.transcript(), 1_000_000);
+        cluster.note(verdict.describe());
+        assertThat(verdict).isInstanceOf(Verdict.Valid.class);
+    }
+}
