@@ -8,6 +8,7 @@ import dev.muster.benchmarks.failover.Failover;
 import dev.muster.benchmarks.handoff.HandOff;
 import dev.muster.benchmarks.journal.Journals;
 import dev.muster.benchmarks.local.Local;
+import dev.muster.benchmarks.locks.Locking;
 import dev.muster.benchmarks.measure.Options;
 import dev.muster.benchmarks.measure.Run;
 import dev.muster.benchmarks.measure.Sheet;
@@ -49,6 +50,7 @@ public final class Bench {
             new Case("crdt", "replicated data beside Pekko Distributed Data", Crdt::run),
             new Case("store", "events in SQLite, and recovery", Store::run),
             new Case("delivery", "what it costs that money moves once", Delivery::run),
+            new Case("locks", "locks beside those of etcd, and after a holder is killed", Locking::run),
             new Case(
                     "cassandra", "events in Cassandra beside Pekko's plugin, and what the fence costs", Journals::run));
 

@@ -1,0 +1,60 @@
+package dev.muster.benchmarks.locks;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Map;
+
+/** One caller of etcd's lock service, through its JSON gateway on connections that stay open. Each caller needs a lease of its own. */
+final class EtcdLocker implements LockNode.Locker {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int PATIENCE_MILLIS = 60_000;
+
+    private final int port;
+    private final String lease;
+
+    EtcdLocker(int port) throws IOException {
+        this.port = port;
+        this.lease = post("lease/grant", Map.of("TTL", "86400")).path("ID").asText();
+    }
+
+    /** Waits until the member at a port grants leases. */
+    static void awaitService(int port) throws IOException, InterruptedException {
+        for (int left = PATIENCE_MILLIS / 100; ; left--) {
+            try {
+                EtcdLocker unused = new EtcdLocker(port);
+                return;
+            } catch (IOException starting) {
+                if (left == 0) {
+                    throw starting;
+                }
+                Thread.sleep(100);
+            }
+        }
+    }
+
+    @Override
+    public AutoCloseable acquire(String name) throws IOException {
+        String encoded = Base64.getEncoder().encodeToString(name.getBytes(StandardCharsets.UTF_8));
+        String key = post("lock/lock", Map.of("name", encoded, "lease", lease))
+                .required("key")
+                .asText();
+        return () -> post("lock/unlock", Map.of("key", key));
+    }
+
+    private JsonNode post(String path, Map<String, String> body) throws IOException {
+        HttpURLConnection connection = (HttpURLConnection)
+                URI.create(Etcd.url(port) + "/v3/" + path).toURL().openConnection();
+        connection.setDoOutput(true);
+        connection.setReadTimeout(PATIENCE_MILLIS);
+        JSON.writeValue(connection.getOutputStream(), body);
+        try (InputStream answer = connection.getInputStream()) {
+            return JSON.readTree(answer.readAllBytes());
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** What a lock costs, beside one on etcd. */
+@NullMarked
+package dev.muster.benchmarks.locks;
+
+import org.jspecify.annotations.NullMarked;
