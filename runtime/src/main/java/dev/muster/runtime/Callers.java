@@ -1,7 +1,9 @@
 package dev.muster.runtime;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -10,9 +12,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * What brings requests to a node: its pages, and the servers of its application. They are closed while the node still serves in full, whether the
  * application closes it or a signal ends the JVM, whose shutdown hooks all run at once. Thread safe.
  */
-final class Callers implements AutoCloseable {
+final class Callers {
+    /** For all of them together. */
+    static final Duration LIMIT = Duration.ofSeconds(20);
+
     private final Closing closing = new Closing();
-    private volatile boolean isClosing;
+    private final AtomicBoolean isClosing = new AtomicBoolean();
+    private final CompletableFuture<Done> closed = new CompletableFuture<>();
 
     /** Those of the node that {@code system} runs. A node that was downed cannot serve anybody, and does not wait for them. */
     static Callers of(ActorSystem<?> system) {
@@ -24,7 +30,7 @@ final class Callers implements AutoCloseable {
                 () -> shutdown.getShutdownReason()
                                 .filter(CoordinatedShutdown.jvmExitReason()::equals)
                                 .isPresent()
-                        ? callers.closeAside()
+                        ? callers.close()
                         : CompletableFuture.completedFuture(Done.done()));
         return callers;
     }
@@ -32,24 +38,27 @@ final class Callers implements AutoCloseable {
     /** One that comes too late is closed at once. */
     void add(AutoCloseable caller) {
         closing.add(caller);
-        if (isClosing) {
+        if (isClosing()) {
             closing.close();
         }
     }
 
     boolean isClosing() {
-        return isClosing;
+        return isClosing.get();
     }
 
-    /** They may block, and what they wait for needs Pekko's threads. */
-    private CompletionStage<Done> closeAside() {
-        return CompletableFuture.runAsync(this::close, task -> new Thread(task, "muster-callers").start())
-                .thenApply(closed -> Done.done());
+    /** Completes when all are closed, or the time is up. They may block, so they get a thread of their own. */
+    CompletableFuture<Done> close() {
+        if (isClosing.compareAndSet(false, true)) {
+            Thread thread = new Thread(this::closeAll, "muster-callers");
+            thread.setDaemon(true);
+            thread.start();
+        }
+        return closed.completeOnTimeout(Done.done(), LIMIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    @Override
-    public void close() {
-        isClosing = true;
+    private void closeAll() {
         closing.close();
+        closed.complete(Done.done());
     }
 }

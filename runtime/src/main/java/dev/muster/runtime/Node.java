@@ -277,20 +277,20 @@ public final class Node implements AutoCloseable {
 
     /**
      * Has {@code caller}, such as the application's own server, closed before the node begins to leave, by {@link #close} or as the JVM ends. So what it
-     * is still doing gets its answers. The last one added is closed first; none may close the node. A JVM that ends gives all of them twenty seconds.
+     * is still doing gets its answers. The last one added is closed first; none may close the node. Together they have twenty seconds.
      */
     public void closeFirst(AutoCloseable caller) {
         callers.add(caller);
     }
 
     /**
-     * Lets its {@linkplain #closeFirst callers} and pages finish. Then hands the entities over, leaves the cluster and stops, within about twenty
+     * Lets its {@linkplain #closeFirst callers} and pages finish. Then hands the entities over, leaves the cluster and stops, within 25
      * seconds. Any thread may call this, also a shutdown hook; each call returns once the node has stopped.
      */
     @Override
     public void close() {
         isClosed = true;
-        callers.close();
+        callers.close().join();
         closing.close();
     }
 

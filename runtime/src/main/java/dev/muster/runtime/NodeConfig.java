@@ -176,7 +176,7 @@ final class NodeConfig {
         // coordinator asks again.
         values.put("pekko.cluster.sharding.updating-state-timeout", "1 s");
         values.put("pekko.cluster.sharding.waiting-for-state-timeout", "1 s");
-        values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", "20 s"); // see Callers
+        values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", millis(Callers.LIMIT));
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");

@@ -50,7 +50,7 @@ final class NodeParts {
     private static final Duration CONTRACT_LIMIT = Duration.ofSeconds(30);
     private static final Duration LEASE_LIMIT = Duration.ofSeconds(10);
     /** For an actor that does not stop. */
-    static final Duration CLOSE_LIMIT = Duration.ofSeconds(20);
+    static final Duration CLOSE_LIMIT = Duration.ofSeconds(24);
 
     /** After so long the node counts as ready, as whoever has the rest may never be reached. */
     private static final Duration CATCH_UP_LIMIT = Duration.ofMinutes(10);

@@ -43,7 +43,6 @@ public final class WebServer implements AutoCloseable {
     private static final int MAX_DRAINED_BYTES = 1024 * 1024;
 
     private static final Logger log = OneLineLogger.of(WebServer.class);
-    private static final String HANDLER = "muster-web-handler";
     private static final long DRAIN_SECONDS = 5;
     private static final int THREADS = 16;
     private static final int WAITING_REQUESTS = 256;
@@ -77,7 +76,12 @@ public final class WebServer implements AutoCloseable {
 
     private static ThreadPoolExecutor handlers() {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                THREADS, THREADS, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_REQUESTS), daemon(HANDLER));
+                THREADS,
+                THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(WAITING_REQUESTS),
+                daemon("muster-web-handler"));
         threads.allowCoreThreadTimeOut(true);
         return threads;
     }
@@ -107,12 +111,10 @@ public final class WebServer implements AutoCloseable {
                 "http://" + policy.host().inUri() + ":" + server.getAddress().getPort());
     }
 
-    /** Refuses new requests but the quick ones, and gives those that have begun five seconds to finish. A handler does not wait for itself. */
+    /** Refuses new requests but the quick ones, and gives those that have begun five seconds to finish. */
     public void drain() throws InterruptedException {
         handlers.shutdown();
-        if (!Thread.currentThread().getName().equals(HANDLER)) {
-            handlers.awaitTermination(DRAIN_SECONDS, TimeUnit.SECONDS);
-        }
+        handlers.awaitTermination(DRAIN_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Stops listening and ends every event stream; returns within about a second. */

@@ -6,6 +6,7 @@ import static scala.jdk.javaapi.CollectionConverters.asScala;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,6 +32,7 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomes;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardRegionTerminated;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesProvider;
 import org.apache.pekko.event.MarkerLoggingAdapter;
@@ -57,6 +59,8 @@ import scala.runtime.BoxedUnit;
  * so that never holds what is still being written.
  */
 final class CoordinatorActor extends DDataShardCoordinator {
+    private static final Duration REPEAT = Duration.ofMillis(100);
+
     private final ConsistentHashAllocation allocation;
     private final ActorRef nobody =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
@@ -70,6 +74,9 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private enum NextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
+
+    /** A region that has ended, and the shards that it had. */
+    private record Lost(ActorRef region, List<String> shards) implements NoSerializationVerificationNeeded {}
 
     CoordinatorActor(
             String typeName,
@@ -117,6 +124,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
                         .match(ClusterEvent.MemberUp.class, up -> lookForRegion(up.member()))
                         .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::register))
                         .matchEquals(NextGroup.INSTANCE, next -> moveNextGroups())
+                        .match(Lost.class, this::endHandOffs)
                         .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
                         .match(ShardRegion.StartEntityAck.class, started -> {})
                         .build()
@@ -160,7 +168,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
             batch = batchWith(first);
             write(event, apply, () -> placed(first));
         } else if (event instanceof ShardCoordinator$Internal$ShardRegionTerminated ended) {
-            List<String> lost = shardsOf(ended.region());
+            Lost lost = new Lost(ended.region(), shardsOf(ended.region()));
             write(event, apply, () -> place(lost));
         } else {
             super.update(event, apply);
@@ -237,9 +245,19 @@ final class CoordinatorActor extends DDataShardCoordinator {
         asJava(state().regions()).keySet().forEach(region -> region.tell(news, self()));
     }
 
-    private void place(List<String> shards) {
-        wanted.addAll(shards);
-        shards.forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), nobody));
+    private void place(Lost lost) {
+        wanted.addAll(lost.shards());
+        lost.shards().forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), nobody));
+        endHandOffs(lost);
+    }
+
+    /** A hand-off that has just begun takes the end of its shard's region for an acknowledgement, and would wait a minute to hear more of that. */
+    private void endHandOffs(Lost lost) {
+        if (lost.shards().stream().anyMatch(rebalanceInProgress()::contains)) {
+            Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(lost.region());
+            asJava(rebalanceWorkers()).forEach(worker -> worker.tell(ended, self()));
+            timers().startSingleTimer(lost, lost, DurationConverters.toScala(REPEAT));
+        }
     }
 
     /** When nobody stays, nobody is served better by a slow pace. */

@@ -22,6 +22,7 @@ final class Leaving {
 
     private final ShardingNode node;
     private volatile boolean hasBegun;
+    private volatile boolean isAtRest;
 
     Leaving(ShardingNode node) {
         this.node = node;
@@ -36,6 +37,11 @@ final class Leaving {
     /** Whether this node hands all its shards to others. */
     boolean hasBegun() {
         return hasBegun;
+    }
+
+    /** Whether no shard is to serve here any more. */
+    boolean isAtRest() {
+        return isAtRest;
     }
 
     private CompletionStage<Done> awaitAnswers() {
@@ -65,6 +71,7 @@ final class Leaving {
     }
 
     private CompletionStage<Done> bringAllToRest() {
+        isAtRest = true;
         CompletableFuture<?>[] asked = node.regions().stream()
                 .flatMap(region -> region.paths().stream())
                 .map(ShardPath::ownerActor)

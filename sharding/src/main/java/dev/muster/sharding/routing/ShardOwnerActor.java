@@ -118,6 +118,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
             agenda.begin();
         }
         path.hosts(host);
+        // Others see this host now: so either the node finds it when it brings all shards to rest, or this sees that.
+        if (node.leaving().isAtRest()) {
+            ownership.leaves();
+        }
         ActorRef self = getSelf();
         node.lease().granted().thenRun(() -> self.tell(Leased.INSTANCE, ActorRef.noSender()));
     }

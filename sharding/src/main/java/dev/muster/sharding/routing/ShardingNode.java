@@ -352,6 +352,10 @@ public final class ShardingNode implements Incoming, Abilities {
         network.closed(node);
     }
 
+    Leaving leaving() {
+        return leaving;
+    }
+
     Collection<Region> regions() {
         return regions.values();
     }

@@ -19,7 +19,10 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.ddata.LWWRegister;
 import org.apache.pekko.cluster.ddata.Replicator;
 import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$BeginHandOff;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$BeginHandOffAck;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GetShardHome;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GracefulShutdownReq;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HostShard;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Register;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$RegisterAck;
@@ -36,7 +39,10 @@ import scala.Option;
 class CoordinatorActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    private final ActorSystem system = ActorSystem.create("muster", ConfigFactory.load("sharding-test"));
+    private final ActorSystem system = ActorSystem.create(
+            "muster",
+            ConfigFactory.parseString("pekko.cluster.sharding.handoff-timeout = 1 h")
+                    .withFallback(ConfigFactory.load("sharding-test")));
     private final TestKit store = new TestKit(system);
     private final TestKit region = new TestKit(system);
     private ActorRef coordinator;
@@ -109,6 +115,23 @@ class CoordinatorActorTest {
         succeed(nextWrite());
 
         assertThat(announcedTo(other)).containsExactlyInAnyOrder("0", "1", "2", "3");
+    }
+
+    @Test
+    void shards_do_not_wait_for_a_region_that_was_lost_while_it_left() {
+        TestKit other = new TestKit(system);
+        succeed(batch);
+        register(other);
+        coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(region.getRef()), region.getRef());
+        String shard = next(other, ShardCoordinator$Internal$BeginHandOff.class).shard();
+        ActorRef handOff = other.getLastSender();
+
+        system.stop(region.getRef());
+        succeed(nextWrite());
+        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(shard), other.getRef());
+        succeed(nextWrite());
+
+        assertThat(announcedTo(other)).containsExactly(shard);
     }
 
     private Replicator.Get<?> start() {
