@@ -41,9 +41,9 @@ class CoordinationTest {
     }
 
     @Test
-    void all_shards_get_a_home_once_some_are_in_use_and_wake_up_when_that_leaves() {
+    void all_shards_get_a_home_once_some_are_in_use_and_only_those_of_a_leaving_node_move() {
         Sharding first = join();
-        Sharding second = join();
+        join();
         List<String> doors = oneInEachShard();
 
         doors.subList(0, 4).forEach(door -> first.entity(Door.class, door).await(new Door.Knock()));
@@ -56,11 +56,11 @@ class CoordinationTest {
                                 .join()
                                 .isPresent()));
 
-        int before = second.localShards().get("Door");
-        CoordinatedShutdown.get(kits.get(0).system()).runAll(CoordinatedShutdown.clusterLeavingReason());
+        int before = first.localShards().get("Door");
+        CoordinatedShutdown.get(kits.get(1).system()).runAll(CoordinatedShutdown.clusterLeavingReason());
 
-        await().atMost(PATIENCE).until(() -> second.localShards().get("Door") == before + SHARDS / 2);
-        doors.forEach(door -> second.entity(Door.class, door).await(new Door.Knock()));
+        await().atMost(PATIENCE).until(() -> first.localShards().get("Door") == before + SHARDS / 2);
+        doors.forEach(door -> first.entity(Door.class, door).await(new Door.Knock()));
     }
 
     private static List<String> oneInEachShard() {
@@ -72,7 +72,7 @@ class CoordinationTest {
     }
 
     private Sharding join() {
-        ActorTestKit kit = TestNode.create(snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "500ms"));
+        ActorTestKit kit = TestNode.create(snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "20ms"));
         kits.add(kit);
         Sharding sharding = Sharding.start(
                 kit.system(),

@@ -40,6 +40,7 @@ import org.apache.pekko.japi.pf.ReceiveBuilder;
 import scala.Function1;
 import scala.Option;
 import scala.PartialFunction;
+import scala.Product;
 import scala.collection.immutable.IndexedSeq;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.DurationConverters;
@@ -119,16 +120,23 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     @Override
     public PartialFunction<Object, BoxedUnit> active() {
-        return super.active()
-                .orElse(ReceiveBuilder.create()
-                        .match(ClusterEvent.MemberUp.class, up -> lookForRegion(up.member()))
-                        .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::register))
-                        .matchEquals(NextGroup.INSTANCE, next -> moveNextGroups())
-                        .match(Lost.class, this::endHandOffs)
-                        .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
-                        .match(ShardRegion.StartEntityAck.class, started -> {})
-                        .build()
-                        .onMessage());
+        return ReceiveBuilder.create()
+                .match(Product.class, this::isRebalanceDuringDeparture, tick -> {})
+                .match(ClusterEvent.MemberUp.class, up -> lookForRegion(up.member()))
+                .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::register))
+                .matchEquals(NextGroup.INSTANCE, next -> moveNextGroups())
+                .match(Lost.class, this::endHandOffs)
+                .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
+                .match(ShardRegion.StartEntityAck.class, started -> {})
+                .build()
+                .onMessage()
+                .orElse(super.active());
+    }
+
+    /** A node that leaves is still up, and would seem to be short of shards. The class of Pekko's tick is private. */
+    private boolean isRebalanceDuringDeparture(Product message) {
+        return gracefulShutdownInProgress().nonEmpty()
+                && message.productPrefix().equals("RebalanceTick");
     }
 
     private void lookForRegion(Member member) {
