@@ -19,7 +19,7 @@ import java.util.List;
  * once, when one asks new entities, one after the other; or after one node has started, when it asks many at once.
  */
 public final class Restart {
-    private static final List<String> MODES = List.of("quiet", "kill", "leave", "restart", "silence", "start", "burst");
+    private static final List<String> MODES = List.of("burst", "silence", "start", "quiet", "leave", "restart", "kill");
     private static final List<String> UNDER_LOAD = List.of("quiet", "kill", "leave", "restart");
     private static final int NODES = 3;
     private static final int MANY_NODES = 5;

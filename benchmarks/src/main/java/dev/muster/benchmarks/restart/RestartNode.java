@@ -7,11 +7,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /** A node that asks, answers, and may be restarted. */
 public final class RestartNode {
     private static final int BURST = 20_000;
+    private static final int FILL_SECONDS = 10;
 
     private final Contender.Member member;
     private final int entities;
@@ -30,7 +33,7 @@ public final class RestartNode {
         return new Commands()
                 .on("start", order -> ask(entities, CompletableFuture::join))
                 .on("burst", order -> ask(BURST, answer -> {}))
-                .on("fill", order -> ask(entities, answer -> {}))
+                .on("fill", order -> fill())
                 .on(
                         "call",
                         order -> new Pace(this::ask)
@@ -39,6 +42,16 @@ public final class RestartNode {
                     member.leave();
                     return Words.none();
                 });
+    }
+
+    /** Asks each entity. This is not measured, so an ask that is lost while shards move is not waited for long. */
+    private Words fill() {
+        CompletableFuture.allOf(
+                        LongStream.range(0, entities).mapToObj(this::ask).toArray(CompletableFuture[]::new))
+                .handle((all, failure) -> true)
+                .completeOnTimeout(false, FILL_SECONDS, TimeUnit.SECONDS)
+                .join();
+        return Words.none();
     }
 
     /** Asks so many times, and says after how many milliseconds the first and the last answer came. */
