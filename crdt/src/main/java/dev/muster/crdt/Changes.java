@@ -1,6 +1,6 @@
 package dev.muster.crdt;
 
-import dev.muster.crdt.replication.Notification;
+import dev.muster.crdt.keyspace.Notification;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.Outlet;
 import org.apache.pekko.stream.SourceShape;

@@ -1,9 +1,9 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Delta;
-import dev.muster.crdt.replication.Slot;
-import dev.muster.crdt.replication.Store;
-import dev.muster.crdt.replication.Watching;
+import dev.muster.crdt.keyspace.Slot;
+import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.Watching;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

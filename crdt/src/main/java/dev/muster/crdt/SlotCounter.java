@@ -1,8 +1,8 @@
 package dev.muster.crdt;
 
-import dev.muster.crdt.replication.CounterSlot;
-import dev.muster.crdt.replication.Store;
-import dev.muster.crdt.replication.Watching;
+import dev.muster.crdt.keyspace.CounterSlot;
+import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.Watching;
 
 /** A counter handle over its slot. */
 record SlotCounter(CounterSlot slot, Store store, Watching watching) implements CounterHandle, NumberHandle {

@@ -2,9 +2,9 @@ package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.replication.Slot;
-import dev.muster.crdt.replication.Store;
-import dev.muster.crdt.replication.Watching;
+import dev.muster.crdt.keyspace.Slot;
+import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.Watching;
 import dev.muster.membership.Subscription;
 import java.util.function.Consumer;
 

@@ -1,10 +1,10 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.replication.CounterSlot;
-import dev.muster.crdt.replication.Slot;
-import dev.muster.crdt.replication.Store;
-import dev.muster.crdt.replication.Watching;
+import dev.muster.crdt.keyspace.CounterSlot;
+import dev.muster.crdt.keyspace.Slot;
+import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.Watching;
 import org.jspecify.annotations.Nullable;
 
 /**

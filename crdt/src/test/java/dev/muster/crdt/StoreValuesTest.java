@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.replication.Handles;
-import dev.muster.crdt.replication.Store;
+import dev.muster.crdt.keyspace.Store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -96,6 +96,7 @@ class ShapeTest {
         "sharding, transport",
         "sharding, codec",
         "sharding, hotkeys",
+        "crdt, keyspace",
         "crdt, replication",
         "crdt, presence",
         "persistence, plugin",

@@ -1,7 +1,7 @@
 package dev.muster.crdt.presence;
 
 import dev.muster.crdt.Presence;
-import dev.muster.crdt.replication.Store;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;

@@ -1,11 +1,14 @@
 package dev.muster.crdt.presence;
 
+import dev.muster.crdt.Presence.Entry;
+import dev.muster.crdt.Presence.Count;
+import dev.muster.crdt.Presence.Diff;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.replication.Notification;
-import dev.muster.crdt.replication.Slot;
-import dev.muster.crdt.replication.Store;
+import dev.muster.crdt.keyspace.Notification;
+import dev.muster.crdt.keyspace.Slot;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
 import java.util.List;

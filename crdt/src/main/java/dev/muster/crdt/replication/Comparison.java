@@ -1,5 +1,6 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;

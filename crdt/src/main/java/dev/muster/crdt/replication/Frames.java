@@ -1,5 +1,6 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.membership.wire.FrameReader;

@@ -1,5 +1,7 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.Settled;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.PNCounter;

@@ -1,5 +1,6 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;

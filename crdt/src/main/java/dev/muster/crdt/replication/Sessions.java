@@ -1,5 +1,7 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.Settled;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.CausalContext;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import dev.muster.crdt.Presence;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.replication.Handles;
-import dev.muster.crdt.replication.Store;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;

@@ -1,5 +1,6 @@
 package dev.muster.crdt.replication;
 
+import dev.muster.crdt.keyspace.CounterSlot;
 import static dev.muster.crdt.replication.SimulatedCluster.MILLI;
 import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package dev.muster.crdt.replication;
+package dev.muster.crdt.keyspace;
 
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;

@@ -1,4 +1,4 @@
-package dev.muster.crdt.replication;
+package dev.muster.crdt.keyspace;
 
 import dev.muster.membership.log.OneLineLogger;
 import java.util.concurrent.Executor;
