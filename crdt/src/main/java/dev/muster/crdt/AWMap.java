@@ -1,13 +1,10 @@
 package dev.muster.crdt;
 
-import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Function;
+import dev.muster.crdt.keyspace.Deletion;
 import java.util.function.Predicate;
 
 /**
@@ -52,34 +49,12 @@ public record AWMap(Shard shard, Key key) {
 
     /** The delta by which {@code replica} removes a value, whatever its type; empty if there is none. */
     public Delta removed(long replica, String field) {
-        List<DotStore> stores = new ArrayList<>();
-        forEachValueFrom(field, store -> fieldOf(store.key()).equals(field) && stores.add(store));
-        return deleted(shard, replica, stores);
+        return shard.together(Deletion.ofField(shard, key, field).steps(replica));
     }
 
     /** The delta by which {@code replica} deletes all there is of a key, as far as it is seen here. */
     public static Delta deleted(Shard shard, long replica, Key key) {
-        List<DotStore> stores = new ArrayList<>();
-        if (key.type() == Key.Type.MAP) {
-            new AWMap(shard, key).forEachValueFrom("", stores::add);
-        } else {
-            stores.add(shard.key(key));
-        }
-        return deleted(shard, replica, stores);
-    }
-
-    private static Delta deleted(Shard shard, long replica, List<DotStore> stores) {
-        CausalContext.Builder dots = new CausalContext.Builder();
-        List<Function<Shard, Delta>> deletions = new ArrayList<>();
-        deletions.add(now -> now.removed(replica, dots.build()));
-        for (DotStore store : stores) {
-            if (store.key().type().isCounter()) {
-                deletions.add(now -> PNCounter.in(now, store.key()).deleted(replica));
-            } else {
-                dots.add(store.dots());
-            }
-        }
-        return shard.together(deletions);
+        return shard.together(Deletion.of(shard, key).steps(replica));
     }
 
     /** Whether something can be seen of the value with these writes, in a map or not; some types remember what was removed. */

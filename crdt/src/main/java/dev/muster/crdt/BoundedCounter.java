@@ -138,14 +138,17 @@ public record BoundedCounter(Shard shard, DotStore writes) {
 
     /** What is left, not negative. */
     public long value() {
-        return accounts().values().stream()
-                .mapToLong(account -> account.added - account.removed)
-                .sum();
+        // A taking may be heard of before the addition whose rights it has used.
+        return Math.max(
+                0,
+                accounts().values().stream()
+                        .mapToLong(account -> account.added - account.removed)
+                        .sum());
     }
 
     /** What a replica may take away without asking. */
     public long rights(long replica) {
-        return rights(accounts(), replica);
+        return Math.max(0, rights(accounts(), replica));
     }
 
     private static long rights(SortedMap<Long, Account> accounts, long replica) {

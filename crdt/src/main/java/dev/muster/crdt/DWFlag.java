@@ -27,7 +27,7 @@ public record DWFlag(Shard shard, DotStore writes) implements Flag {
 
     @Override
     public Delta disabled(long replica) {
-        return writes.isEmpty() ? Delta.EMPTY : shard.written(replica, writes.key(), DISABLED, writes.dots());
+        return shard.written(replica, writes.key(), DISABLED, writes.dots());
     }
 
     @Override

@@ -8,7 +8,7 @@ public sealed interface ElementSet permits AWSet, RWSet, GSet {
     /** The delta that adds an element at {@code replica}. */
     Delta added(long replica, byte[] element);
 
-    /** The delta that removes an element at {@code replica}; empty if it is not in the set. */
+    /** The delta that removes an element at {@code replica}; empty if that can have no effect. */
     Delta removed(long replica, byte[] element);
 
     /** Whether the element is in the set. */

@@ -8,7 +8,7 @@ public interface FlagHandle extends Replicated<Boolean>, Deletable {
     /** Enables it. */
     void enable();
 
-    /** Disables it, as far as this node has seen it enabled. */
+    /** Disables it; {@link Flags} says what becomes of an enabling at the same time. */
     void disable();
 
     /** Whether it is enabled as this node sees it. Wait-free. */

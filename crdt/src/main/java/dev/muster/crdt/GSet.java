@@ -1,6 +1,5 @@
 package dev.muster.crdt;
 
-import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
@@ -14,10 +13,10 @@ public record GSet(Shard shard, DotStore writes) implements ElementSet {
         return new GSet(shard, shard.key(key));
     }
 
-    /** The delta that adds an element at {@code replica}; empty if it is in the set, as it will stay there. */
+    /** The delta that adds an element at {@code replica}, also one that is there: somebody may be deleting the set. */
     @Override
     public Delta added(long replica, byte[] element) {
-        return contains(element) ? Delta.EMPTY : shard.written(replica, writes.key(), element, CausalContext.EMPTY);
+        return new AWSet(shard, writes).added(replica, element);
     }
 
     /** Empty. */

@@ -67,6 +67,15 @@ public interface Presence {
      */
     Subscription subscribe(Duration grace, Consumer<Diff> listener);
 
+    /**
+     * The same at most once in each interval, as by {@link Replicated#subscribe}: what changes meanwhile is joined into one diff.
+     *
+     * @param interval 0 to 100 days, from the end of a call to the next
+     */
+    default Subscription subscribe(Duration grace, Duration interval, Consumer<Diff> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " takes no interval");
+    }
+
     /** A presence of our own; closing it makes it disappear everywhere. Safe for use from any thread. */
     interface Session extends AutoCloseable {
         /** What the others see; the node is this one. */

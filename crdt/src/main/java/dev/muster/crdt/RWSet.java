@@ -6,7 +6,9 @@ import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.membership.wire.Pure;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
@@ -31,9 +33,7 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
 
     @Override
     public Delta removed(long replica, byte[] element) {
-        return writes.contains(content(element, ADDED))
-                ? shard.written(replica, writes.key(), content(element, REMOVED), dotsOf(element))
-                : Delta.EMPTY;
+        return shard.written(replica, writes.key(), content(element, REMOVED), dotsOf(element));
     }
 
     @Override
@@ -46,7 +46,7 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
         return size() == 0;
     }
 
-    /** Linear in the number of elements that were ever in the set. */
+    /** Linear in the number of elements that were ever added or removed. */
     @Override
     public int size() {
         int[] size = {0};
@@ -56,17 +56,23 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
 
     @Override
     public void forEach(Consumer<byte[]> visitor) {
-        byte[][] last = {null};
-        writes.forEach(write -> {
-            byte[] content = write.content();
+        // Between the removal of an element and its addition stand only the elements that begin as the removal does.
+        Deque<byte[]> removed = new ArrayDeque<>();
+        writes.forEachContent(content -> {
             byte[] element = Arrays.copyOf(content, content.length - 1);
-            if (!Arrays.equals(last[0], element)) {
-                last[0] = element;
-                if (contains(element)) {
-                    visitor.accept(element);
-                }
+            while (!removed.isEmpty() && !startsWith(element, removed.element())) {
+                removed.pop();
+            }
+            if (content[element.length] == REMOVED) {
+                removed.push(element);
+            } else if (!Arrays.equals(removed.peek(), element)) {
+                visitor.accept(element);
             }
         });
+    }
+
+    private static boolean startsWith(byte[] bytes, byte[] prefix) {
+        return bytes.length >= prefix.length && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     /** Whether these bytes are the content of a write to such a set. */

@@ -1,7 +1,9 @@
 package dev.muster.crdt;
 
+import dev.muster.membership.Subscription;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -58,4 +60,16 @@ public interface Replicated<V> {
      * @param timeout positive, at most 100 days, for each time it is run
      */
     Source<Change<V>, NotUsed> changes(SessionToken last, Duration timeout);
+
+    /**
+     * Calls the listener with the value now, then after changes, at most once in each interval. A change after a quiet interval is told at
+     * once, and the last value always is. Calls are serial, on a thread that may block. An exception from it is logged and ends nothing.
+     *
+     * <p>All handles of a node have this; an implementation of your own, such as a test double, need not.
+     *
+     * @param interval 0 to 100 days, from the end of a call to the next
+     */
+    default Subscription subscribe(Duration interval, Consumer<? super V> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " takes no interval");
+    }
 }

@@ -2,12 +2,12 @@ package dev.muster.crdt;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.presence.Topics;
-import dev.muster.crdt.replication.ReplicatorActor;
 import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.replication.Tallies;
 import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.presence.Topics;
+import dev.muster.crdt.replication.ReplicatorActor;
+import dev.muster.crdt.replication.Tallies;
 import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;

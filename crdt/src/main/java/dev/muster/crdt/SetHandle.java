@@ -14,6 +14,6 @@ public interface SetHandle<T> extends Elements<T> {
      */
     void add(T element);
 
-    /** Removes an element as far as this node has seen it added; {@link Sets} says what becomes of an addition at the same time. */
+    /** Removes an element; {@link Sets} says what becomes of an addition at the same time. */
     void remove(T element);
 }

@@ -3,8 +3,10 @@ package dev.muster.crdt;
 import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
+import dev.muster.membership.Subscription;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -44,6 +46,11 @@ interface SlotHandle<V> extends Replicated<V>, Deletable {
     @Override
     default CompletionStage<V> read(SessionToken token, Duration timeout) {
         return watching().replication().catchUp(token, timeout).thenApply(reached -> view());
+    }
+
+    @Override
+    default Subscription subscribe(Duration interval, Consumer<? super V> listener) {
+        return watching().watch(slot(), interval, this::view, listener);
     }
 
     @Override

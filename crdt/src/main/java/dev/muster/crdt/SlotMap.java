@@ -1,5 +1,6 @@
 package dev.muster.crdt;
 
+import dev.muster.crdt.keyspace.Deletion;
 import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
@@ -26,7 +27,7 @@ record SlotMap(Slot slot, Store store, Watching watching, StoreValues values)
 
     @Override
     public void remove(String field) {
-        store.writeAfterCounting(slot.shard(), shard -> new AWMap(shard, slot.key()).removed(store.replica(), field));
+        store.delete(slot.shard(), shard -> Deletion.ofField(shard, slot.key(), field));
     }
 
     @Override

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.replication.Handles;
 import dev.muster.crdt.keyspace.Settled;
 import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.replication.Handles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.causal.HybridClock;
-import dev.muster.crdt.replication.Handles;
+import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.replication.Handles;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class StoreValuesTest {
@@ -93,7 +97,6 @@ class StoreValuesTest {
         List<Integer> written = new ArrayList<>();
 
         assertThatThrownBy(() -> counter.add(-1)).isInstanceOf(IllegalArgumentException.class);
-        set.add("a");
         counter.add(0);
         store.flush(written::add);
 
@@ -122,5 +125,58 @@ class StoreValuesTest {
         assertThatThrownBy(() -> values.counters().get("map"))
                 .isInstanceOf(WrongType.class)
                 .hasMessageContaining("MAP");
+    }
+
+    @Test
+    void a_large_value_is_deleted_in_steps_here_and_elsewhere_and_what_is_written_between_them_stays() {
+        MapHandle map = values.maps().get("map");
+        SetHandle<Long> set = map.sets().get("set", Element.longs());
+        new Random(1).longs(3000).forEach(set::add);
+        int shard = new Key("map", Key.Type.MAP).shard();
+        Store other = new Store(2, new HybridClock(60_000), () -> 0);
+        other.join(shard, store.shard(shard).whole());
+        List<Integer> here = new ArrayList<>();
+        List<Integer> there = new ArrayList<>();
+        new StoreValues(other, Handles.watching(Runnable::run), null)
+                .maps()
+                .get("map")
+                .sets()
+                .get("set", Element.longs())
+                .subscribe(now -> there.add(now.size()));
+        set.subscribe(now -> {
+            here.add(now.size());
+            if (now.size() == 1976) {
+                assertThat(CompletableFuture.runAsync(() -> set.add(7L))).succeedsWithin(Duration.ofMinutes(2));
+            }
+        });
+
+        map.remove("set");
+        other.join(shard, store.shard(shard).whole());
+
+        assertThat(here).containsExactly(3000, 1976, 1977, 953, 1);
+        assertThat(there).containsExactly(3000, 2049, 1025, 1);
+        assertThat(set.values()).containsExactly(7L);
+    }
+
+    @Test
+    void a_listener_is_called_once_in_its_interval_and_gets_the_last_value() {
+        CounterHandle counter = values.counters().get("clicks");
+        List<Long> daily = new ArrayList<>();
+        counter.subscribe(Duration.ofDays(1), daily::add);
+        CompletableFuture<Long> all = new CompletableFuture<>();
+        counter.subscribe(Duration.ofMillis(20), value -> {
+            if (value == 10_000) {
+                all.complete(value);
+            }
+        });
+
+        for (int click = 0; click < 10_000; click++) {
+            counter.increment();
+        }
+
+        assertThat(all).succeedsWithin(Duration.ofMinutes(2));
+        assertThat(daily).containsExactly(0L);
+        assertThatThrownBy(() -> counter.subscribe(Duration.ofSeconds(-1), daily::add))
+                .hasMessageStartingWith("interval must be positive");
     }
 }

@@ -44,9 +44,9 @@ public final class CausalContext {
         return of(dot.replica(), dot.sequence(), dot.sequence());
     }
 
-    /** Collects dots and intervals, cheapest in ascending order. */
+    /** Collects dots and intervals, in any order, in linear time. */
     public static final class Builder {
-        private final SortedMap<Long, LongRuns> collected = new TreeMap<>();
+        private final SortedMap<Long, Intervals> collected = new TreeMap<>();
 
         /** Adds one dot. */
         public Builder add(Dot dot) {
@@ -58,7 +58,7 @@ public final class CausalContext {
             if (first < 1 || last < first) {
                 throw new IllegalArgumentException("interval must be 1 <= first <= last, was " + first + " to " + last);
             }
-            collected.computeIfAbsent(replica, r -> new LongRuns()).add(first, last);
+            collected.computeIfAbsent(replica, r -> new Intervals()).add(first, last);
             return this;
         }
 
@@ -265,9 +265,10 @@ public final class CausalContext {
         if (own.length == 0 || away.length == 0) {
             return own;
         }
-        long[] result = new long[own.length + away.length];
+        // Only what lies between the ends of the one is looked at, so a small one is cheap beside a large one.
+        int a = runAt(away, own[0]);
+        long[] result = new long[own.length + runAt(away, own[own.length - 1]) - a + 2];
         int size = 0;
-        int a = 0;
         for (int i = 0; i < own.length; i += 2) {
             long first = own[i];
             long last = own[i + 1];
@@ -287,6 +288,12 @@ public final class CausalContext {
             }
         }
         return Arrays.copyOf(result, size);
+    }
+
+    /** Where the first interval stands that does not end before this number. */
+    private static int runAt(long[] runs, long sequence) {
+        int at = Arrays.binarySearch(runs, sequence);
+        return (at < 0 ? -(at + 1) : at) & ~1;
     }
 
     @Override
@@ -322,30 +329,5 @@ public final class CausalContext {
 
     private interface RunOperator {
         long[] apply(long[] left, long[] right);
-    }
-
-    /** Collects the intervals of one replica. */
-    private static final class LongRuns {
-        private long[] runs = new long[2];
-        private int size;
-
-        void add(long first, long last) {
-            if (size > 0 && first < runs[size - 2]) {
-                runs = unite(toArray(), new long[] {first, last});
-                size = runs.length;
-            } else if (size > 0 && first <= runs[size - 1] + 1) {
-                runs[size - 1] = Math.max(runs[size - 1], last);
-            } else {
-                if (size == runs.length) {
-                    runs = Arrays.copyOf(runs, size * 2);
-                }
-                runs[size++] = first;
-                runs[size++] = last;
-            }
-        }
-
-        long[] toArray() {
-            return Arrays.copyOf(runs, size);
-        }
     }
 }

@@ -129,17 +129,14 @@ public final class Shard {
     }
 
     /**
-     * The delta by which {@code replica} takes back writes seen here; empty if there are none. Many that are scattered take several
+     * The delta by which {@code replica} takes back writes seen here; empty if there are none. Many take several
      * removals, as each has to fit into a message.
      */
     public Delta removed(long replica, CausalContext replaced) {
         List<Replacement> removals = new ArrayList<>();
         long sequence = context.last(replica);
-        CausalContext rest = replaced;
-        while (!rest.isEmpty()) {
-            CausalContext part = rest.head(MOST_RUNS);
+        for (CausalContext part : Steps.of(replaced)) {
             removals.add(new Replacement(new Dot(replica, ++sequence), withEarlier(part)));
-            rest = rest.subtract(part);
         }
         return new Delta(List.of(), removals, CausalContext.EMPTY);
     }

@@ -1,9 +1,12 @@
 package dev.muster.crdt.keyspace;
 
 import dev.muster.membership.log.OneLineLogger;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 
 /**
@@ -13,18 +16,41 @@ import org.slf4j.Logger;
 public final class Notification implements Runnable {
     private static final Logger LOG = OneLineLogger.of(Notification.class);
 
+    private enum State {
+        IDLE,
+        SIGNALLED,
+        /** In a call, or in the pause after it. */
+        BUSY
+    }
+
     private final Executor executor;
+    private final Executor afterPause;
     private final Runnable delivery;
-    private final AtomicInteger signals = new AtomicInteger();
+    private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private volatile boolean isClosed;
 
+    /** One that makes no pause between calls. */
     public Notification(Executor executor, Runnable delivery) {
+        this(executor, Duration.ZERO, delivery);
+    }
+
+    /** One that lets an interval pass between the end of a call and the next. */
+    public Notification(Executor executor, Duration interval, Runnable delivery) {
         this.executor = executor;
+        this.afterPause = after(interval);
         this.delivery = delivery;
     }
 
+    private static Executor after(Duration interval) {
+        return interval.isZero()
+                ? Runnable::run
+                : CompletableFuture.delayedExecutor(
+                        Store.requirePositive("interval", interval).toNanos(), TimeUnit.NANOSECONDS, Runnable::run);
+    }
+
+    /** While a call is due anyway this only reads, so threads that count do not wait for each other. */
     public void signal() {
-        if (!isClosed && signals.getAndIncrement() == 0) {
+        if (!isClosed && state.get() != State.SIGNALLED && state.getAndSet(State.SIGNALLED) == State.IDLE) {
             execute();
         }
     }
@@ -35,7 +61,7 @@ public final class Notification implements Runnable {
 
     @Override
     public void run() {
-        int answered = signals.get();
+        state.set(State.BUSY);
         try {
             if (!isClosed) {
                 delivery.run();
@@ -44,9 +70,11 @@ public final class Notification implements Runnable {
             LOG.warn("A subscriber of replicated data failed; it stays subscribed", failure);
         } finally {
             // Also after an Error, or no later signal would ever be the first.
-            if (signals.addAndGet(-answered) != 0) {
-                execute();
-            }
+            afterPause.execute(() -> {
+                if (!state.compareAndSet(State.BUSY, State.IDLE)) {
+                    execute();
+                }
+            });
         }
     }
 

@@ -12,6 +12,7 @@ import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.HybridTime;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.causal.Steps;
 import dev.muster.crdt.causal.Write;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -26,9 +27,11 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +67,27 @@ public final class Store implements Keyspace {
 
         /** Whether this node has written to it since the last flush. */
         private volatile boolean isDirty;
+
+        /** Fair, for the sake of those who wait while something takes many steps. */
+        private final ReentrantLock lock = new ReentrantLock(true);
+
+        /** Goes before those who wait if the lock is free, which is much faster when threads contend. */
+        <T> T locked(Supplier<T> action) {
+            if (!lock.tryLock()) {
+                lock.lock();
+            }
+            try {
+                return action.get();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        /** Returns when all who wait now have had their turn. */
+        void giveWay() {
+            lock.lock();
+            lock.unlock();
+        }
     }
 
     /**
@@ -97,7 +121,7 @@ public final class Store implements Keyspace {
 
     private Slot newSlot(Key key) {
         Place place = places.get(key.shard());
-        synchronized (place) {
+        return place.locked(() -> {
             requireNoOtherType(place.shard, key);
             return slots.get(key, k -> {
                 Slot slot = k.type().isCounter()
@@ -106,7 +130,7 @@ public final class Store implements Keyspace {
                 slot.updated(place.shard);
                 return slot;
             });
-        }
+        });
     }
 
     private void requireNoOtherType(Shard shard, Key key) {
@@ -126,7 +150,16 @@ public final class Store implements Keyspace {
 
     /** Deletes a value as far as it is seen here. */
     public void delete(Key key) {
-        writeAfterCounting(key.shard(), shard -> AWMap.deleted(shard, replica, key));
+        delete(key.shard(), shard -> Deletion.of(shard, key));
+    }
+
+    /** Deletes what is found in a shard now. The search takes no lock, and others write between the steps. */
+    public void delete(int number, Function<Shard, Deletion> search) {
+        writeCounted();
+        for (Function<Shard, Delta> step : search.apply(shard(number)).steps(replica)) {
+            places.get(number).giveWay();
+            write(number, step);
+        }
     }
 
     /** Ends the presence sessions of this node. */
@@ -146,14 +179,8 @@ public final class Store implements Keyspace {
 
     /** Takes back what was counted, as far as it is seen here. */
     public void reset(CounterSlot slot) {
-        writeAfterCounting(
-                slot.shard(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
-    }
-
-    /** The same as {@link #write}, with all that was counted until now in view. */
-    public void writeAfterCounting(int number, Function<Shard, Delta> deltaFor) {
         writeCounted();
-        write(number, deltaFor);
+        write(slot.shard(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
     }
 
     /** Returns when all that was counted before the call is in the shards, whoever puts it there. */
@@ -192,16 +219,15 @@ public final class Store implements Keyspace {
     @Override
     public void write(int number, Function<Shard, Delta> deltaFor) {
         Place place = places.get(number);
-        Set<Key> changed;
-        synchronized (place) {
+        signal(place.locked(() -> {
             Delta delta = deltaFor.apply(place.shard);
             if (delta.isEmpty()) {
-                return;
+                return Set.of();
             }
-            changed = joined(place, delta);
-        }
-        place.isDirty = true;
-        signal(changed);
+            Set<Key> changed = joined(place, delta);
+            place.isDirty = true;
+            return changed;
+        }));
     }
 
     @Override
@@ -214,19 +240,16 @@ public final class Store implements Keyspace {
             }
         }
         Place place = places.get(number);
-        Set<Key> changed;
-        synchronized (place) {
-            changed = joined(place, delta);
+        for (Delta step : Steps.of(delta)) {
+            place.giveWay();
+            signal(place.locked(() -> joined(place, step)));
         }
-        signal(changed);
     }
 
     @Override
     public void forget(int number, CausalContext dots) {
         Place place = places.get(number);
-        synchronized (place) {
-            place.shard = place.shard.withoutReplacementsIn(dots);
-        }
+        place.locked(() -> place.shard = place.shard.withoutReplacementsIn(dots));
     }
 
     @Override

@@ -37,7 +37,12 @@ public record Watching(Executor executor, Replication replication) {
     }
 
     public <V> Subscription watch(Slot slot, Supplier<V> view, Consumer<? super V> listener) {
-        Notification notification = new Notification(executor, new Delivery<>(view, listener));
+        return watch(slot, Duration.ZERO, view, listener);
+    }
+
+    /** The same with a pause after each call. */
+    public <V> Subscription watch(Slot slot, Duration interval, Supplier<V> view, Consumer<? super V> listener) {
+        Notification notification = new Notification(executor, interval, new Delivery<>(view, listener));
         slot.watch(notification);
         return () -> {
             slot.unwatch(notification);

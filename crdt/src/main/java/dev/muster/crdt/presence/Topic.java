@@ -1,9 +1,9 @@
 package dev.muster.crdt.presence;
 
-import dev.muster.crdt.Presence.Entry;
+import dev.muster.crdt.Presence;
 import dev.muster.crdt.Presence.Count;
 import dev.muster.crdt.Presence.Diff;
-import dev.muster.crdt.Presence;
+import dev.muster.crdt.Presence.Entry;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Notification;
@@ -80,10 +80,15 @@ final class Topic implements Presence {
 
     @Override
     public Subscription subscribe(Duration grace, Consumer<Diff> listener) {
+        return subscribe(grace, Duration.ZERO, listener);
+    }
+
+    @Override
+    public Subscription subscribe(Duration grace, Duration interval, Consumer<Diff> listener) {
         long graceNanos =
                 grace.isZero() ? 0 : Store.requirePositive("grace", grace).toNanos();
         PresenceListener changes = new PresenceListener(this, graceNanos, listener);
-        Notification notification = new Notification(topics.watching().executor(), changes);
+        Notification notification = new Notification(topics.watching().executor(), interval, changes);
         watchers.add(notification);
         slot.watch(notification);
         return () -> {

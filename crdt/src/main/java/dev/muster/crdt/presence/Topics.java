@@ -2,11 +2,11 @@ package dev.muster.crdt.presence;
 
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.replication.MembershipFollower;
-import dev.muster.crdt.replication.Roster;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
 import dev.muster.crdt.keyspace.WeakValues;
+import dev.muster.crdt.replication.MembershipFollower;
+import dev.muster.crdt.replication.Roster;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
@@ -8,6 +7,7 @@ import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import java.util.ArrayList;
 import java.util.List;

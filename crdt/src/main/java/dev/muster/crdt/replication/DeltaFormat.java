@@ -1,6 +1,5 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.LWWRegister;
 import dev.muster.crdt.PNCounter;
@@ -11,6 +10,7 @@ import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Replacement;
 import dev.muster.crdt.causal.Write;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;

@@ -1,8 +1,8 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;

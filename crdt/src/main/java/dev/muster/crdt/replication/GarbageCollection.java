@@ -1,7 +1,5 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Keyspace;
-import dev.muster.crdt.keyspace.Settled;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.PNCounter;
@@ -10,6 +8,8 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.Settled;
 import dev.muster.membership.NodeId;
 import java.util.Arrays;
 import java.util.Collection;

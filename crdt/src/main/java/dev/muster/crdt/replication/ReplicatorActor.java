@@ -1,6 +1,5 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;
@@ -9,6 +8,7 @@ import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.RightsNotReceived;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;

@@ -1,9 +1,9 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import java.util.ArrayList;
 import java.util.Collection;

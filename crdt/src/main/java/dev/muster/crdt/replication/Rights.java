@@ -1,10 +1,10 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Keyspace;
-import dev.muster.crdt.keyspace.Settled;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.Settled;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -81,4 +81,22 @@ class CausalContextTest {
         });
         return dots;
     }
+
+    @Test
+    void many_intervals_in_any_order_make_their_union() {
+        for (int seed = 0; seed < 50; seed++) {
+            Random random = new Random(seed);
+            CausalContext.Builder builder = new CausalContext.Builder();
+            CausalContext union = CausalContext.EMPTY;
+            for (int count = 1; count <= 1000; count++) {
+                long first = 1 + random.nextLong(1000L << seed);
+                CausalContext interval = CausalContext.of(1, first, first + random.nextInt(9));
+                builder.add(interval);
+                union = union.union(interval);
+                if (count % 200 == 0) {
+                    assertThat(builder.build()).as("seed %d", seed).isEqualTo(union);
+                }
+            }
+        }
+    }
 }

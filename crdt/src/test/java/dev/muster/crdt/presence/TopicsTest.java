@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.replication.Handles;
 import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.replication.Handles;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
@@ -362,5 +362,14 @@ class TopicsTest {
     private void passes(Duration time) {
         nanos[0] += time.toNanos();
         here.topics.tick(nanos[0]);
+    }
+
+    @Test
+    void a_listener_hears_nothing_more_within_its_interval() {
+        here.room.subscribe(Duration.ZERO, Duration.ofDays(1), diffs::add);
+
+        here.room.join("ann", Map.of());
+
+        assertThat(diffs).hasSize(1);
     }
 }

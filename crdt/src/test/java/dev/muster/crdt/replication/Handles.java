@@ -1,10 +1,10 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Watching;
-import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Slot;
+import dev.muster.crdt.keyspace.Watching;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,5 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.CounterSlot;
 import static dev.muster.crdt.replication.SimulatedCluster.MILLI;
 import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +9,7 @@ import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.CounterSlot;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.time.Duration;

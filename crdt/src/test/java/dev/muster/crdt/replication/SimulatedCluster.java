@@ -1,9 +1,9 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.presence.Topics;
 import dev.muster.faults.LinkFaults;
 import dev.muster.membership.MembershipEvent;
