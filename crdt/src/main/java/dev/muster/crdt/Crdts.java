@@ -1,14 +1,17 @@
 package dev.muster.crdt;
 
+import dev.muster.crdt.durable.DurableLog;
+import dev.muster.crdt.durable.Prefixes;
 import dev.muster.membership.Membership;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The replicated data of one node: counters, sets, registers and presence, written here at once and equal everywhere soon. What a
  * change costs follows the change, not the size of what is changed.
- * Every member holds everything. Nothing is stored on disk: data lives as long as some member does.
+ * Every member holds everything. Data lives as long as some member does, unless its key is durable.
  *
  * <p>Safe for use from any thread.
  */
@@ -27,7 +30,37 @@ public final class Crdts implements Values, AutoCloseable {
      * @param membership of the same system; stays the caller's to close
      */
     public static Crdts start(ActorSystem<?> system, Membership membership, CrdtSettings settings) {
-        return new Crdts(ReplicationNode.start(system, membership, settings));
+        return new Crdts(ReplicationNode.start(system, membership, settings, null));
+    }
+
+    /**
+     * The same for a node with durable keys.
+     *
+     * @param system has the {@link #roles} of these keys
+     * @param log the same for all members
+     */
+    public static Crdts start(ActorSystem<?> system, Membership membership, CrdtSettings settings, DurableLog log) {
+        return new Crdts(ReplicationNode.start(system, membership, settings, log));
+    }
+
+    /**
+     * The cluster roles by which a node tells the others what its replication does.
+     *
+     * @param durableKeys how the keys begin that are to be stored: at most 64 prefixes of 1 to 128 bytes, or {@code *} for all keys
+     * @throws IllegalArgumentException if they are no such prefixes
+     */
+    public static List<String> roles(List<String> durableKeys) {
+        return Prefixes.parse("muster.durable-keys", durableKeys).roles();
+    }
+
+    /**
+     * Ends when this node has joined and has what was stored of durable keys; at once if it has none. Fails with an {@link
+     * IllegalStateException} that says why if that takes too long.
+     *
+     * @param timeout positive, at most 100 days
+     */
+    public CompletionStage<Void> restored(Duration timeout) {
+        return node.restored(timeout);
     }
 
     @Override
@@ -72,9 +105,10 @@ public final class Crdts implements Values, AutoCloseable {
 
     /**
      * Ends when enough members have all that this node has written so far; fails with {@link LevelNotReached} if they do not say so
-     * in time, and at once if there are not as many.
+     * in time, and at once if there are not as many. With {@link Level#STORED}, when its writes to durable keys are in the store.
      *
      * @param timeout positive, at most 100 days
+     * @throws IllegalStateException for {@link Level#STORED} on a node without durable keys
      */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
         return node.flush(level, timeout);
@@ -110,7 +144,8 @@ public final class Crdts implements Values, AutoCloseable {
     /**
      * Ends this node's presence sessions, sends every other member what it was not sent yet, and stops the replication once
      * they all have acknowledged it, or after a second; blocks until then, for two seconds at most. Each member is sent at
-     * most {@link CrdtSettings#bufferBytes} at once, and again what it does not acknowledge.
+     * most {@link CrdtSettings#bufferBytes} at once, and again what it does not acknowledge. Before all that, a node with durable keys waits up
+     * to five seconds until its writes are stored.
      *
      * <p>Not guaranteed: that a member gets this node's last writes if it does not answer within the second, or had more than
      * the buffer to get; what another member got reaches it all the same. Handles keep their last values and accept writes

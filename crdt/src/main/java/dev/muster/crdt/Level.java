@@ -11,6 +11,9 @@ public final class Level {
     /** Every member. */
     public static final Level ALL = new Level("ALL", 1, 0);
 
+    /** The store, for a flush of durable keys. Nothing is read by this level. */
+    public static final Level STORED = new Level("STORED", 0, 1);
+
     private final String name;
     private final int divisor;
     private final int more;

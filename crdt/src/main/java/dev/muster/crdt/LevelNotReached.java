@@ -12,7 +12,10 @@ public final class LevelNotReached extends RuntimeException {
 
     /** Says how many took part, this node included, and how many it would have taken. */
     public LevelNotReached(Level level, int reached, int needed) {
-        super("level " + level + " must be reached by " + needed + " members, was by " + reached);
+        super(
+                level.equals(Level.STORED)
+                        ? "the writes are not known to be stored yet: the store fails or is slow, members change, or too many flushes wait"
+                        : "level " + level + " must be reached by " + needed + " members, was by " + reached);
         this.reached = reached;
         this.needed = needed;
     }

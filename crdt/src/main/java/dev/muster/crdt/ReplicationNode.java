@@ -2,6 +2,9 @@ package dev.muster.crdt;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.durable.DurableLog;
+import dev.muster.crdt.durable.LogAccess;
+import dev.muster.crdt.durable.Prefixes;
 import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
@@ -12,7 +15,11 @@ import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.swim.MembershipView;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +33,8 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.cluster.Cluster;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Everything the replication of one node consists of, wired. */
@@ -37,7 +46,11 @@ final class ReplicationNode {
     /** Where Pekko's own actors run: applications block the others. */
     private static final String INTERNAL_DISPATCHER = "pekko.actor.internal-dispatcher";
 
+    /** How long a node that stops waits for the store; a phase of the shutdown has five seconds. */
+    private static final Duration STORE_LIMIT = Duration.ofSeconds(4);
+
     private final Store store;
+    private final @Nullable LogAccess log;
     private final Topics topics;
     private final Watching watching;
     private final Values values;
@@ -47,8 +60,16 @@ final class ReplicationNode {
     private final CompletableFuture<Done> stopped = new CompletableFuture<>();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
-    private ReplicationNode(ActorSystem<?> system, Membership membership, CrdtSettings settings) {
+    private ReplicationNode(
+            ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
         NodeId self = membership.self().node();
+        Cluster cluster = Cluster.get(system);
+        if (Prefixes.inRoles(cluster.getSelfRoles()).isEmpty() != (durableLog == null)) {
+            throw new IllegalArgumentException(
+                    "a node must have both a log and the roles of durable keys, or neither; its roles were "
+                            + cluster.getSelfRoles());
+        }
+        this.log = durableLog == null ? null : new LogAccess(durableLog, ReplicatorActor.ANSWERING);
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
         this.store = new Store(self.uid(), clock, System::currentTimeMillis);
@@ -56,8 +77,9 @@ final class ReplicationNode {
         this.values = new StoreValues(store, watching, null);
         this.topics = new Topics(self, store, watching, settings.hideAfter(), System::nanoTime);
         this.tallies = new Tallies();
+        var surroundings = new ReplicatorActor.Surroundings(topics, () -> rolesIn(cluster), log);
         this.actor = system.systemActorOf(
-                ReplicatorActor.create(self, store, topics, tallies, settings, stopped),
+                ReplicatorActor.create(self, store, surroundings, tallies, settings, stopped),
                 ReplicatorActor.NAME,
                 DispatcherSelector.fromConfig(INTERNAL_DISPATCHER));
         // What is written here would never leave a node without its replicator, so that must not live on and look well.
@@ -69,10 +91,24 @@ final class ReplicationNode {
         this.members = membership.subscribe(event -> actor.tell(new ReplicatorActor.Changed(event)));
     }
 
+    private static Map<NodeId, Set<String>> rolesIn(Cluster cluster) {
+        Map<NodeId, Set<String>> roles = new HashMap<>();
+        cluster.state()
+                .getMembers()
+                .forEach(member -> roles.put(MembershipView.nodeOf(member.uniqueAddress()), member.getRoles()));
+        return roles;
+    }
+
     /** Starts the actor, subscribes it to the membership, and has it end when the node leaves the cluster. */
-    public static ReplicationNode start(ActorSystem<?> system, Membership membership, CrdtSettings settings) {
-        ReplicationNode node = new ReplicationNode(system, membership, settings);
+    public static ReplicationNode start(
+            ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
+        ReplicationNode node = new ReplicationNode(system, membership, settings, durableLog);
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+        // While the node is still up, so that it can become the writer if the others stop, too.
+        shutdown.addTask(
+                CoordinatedShutdown.PhaseServiceStop(),
+                "muster-durable-keys",
+                () -> isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : node.storeLastWrites());
         // Not earlier: entities may write while they leave memory.
         shutdown.addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-replicated-data", () -> node.leave(shutdown));
         return node;
@@ -96,7 +132,38 @@ final class ReplicationNode {
 
     /** See {@code Crdts}. */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
+        if (level.equals(Level.STORED) && log == null) {
+            throw new IllegalStateException(
+                    "this node stores no keys; name them by Node.Builder.durableKeys or muster.durable-keys");
+        }
         return request(promise -> new ReplicatorActor.Flush(level, timeout, promise), timeout);
+    }
+
+    /** See {@code Crdts}. Sessions wait until the node is level with all, which the writer is with nobody before it has merged. */
+    public CompletionStage<Void> restored(Duration timeout) {
+        LogAccess access = log;
+        if (access == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletionStage<Void> level =
+                request(promise -> new ReplicatorActor.CatchUp(SessionToken.NONE, timeout, promise), timeout);
+        return level.runAfterBoth(catchUp(Level.MAJORITY, timeout), () -> {})
+                .runAfterEither(access.damage(), () -> {})
+                .exceptionally(late -> {
+                    throw new IllegalStateException(
+                            access.fault()
+                                    .orElse(
+                                            "durable keys did not arrive within " + timeout.toSeconds()
+                                                    + " s; see whether all members are reachable, and whether one logs a fault of the store"),
+                            late);
+                });
+    }
+
+    private static void requireMembers(Level level) {
+        if (level.equals(Level.STORED)) {
+            throw new IllegalArgumentException(
+                    "level must be a number of members, was STORED, which is for flush only");
+        }
     }
 
     /** See {@code Crdts}. */
@@ -110,6 +177,7 @@ final class ReplicationNode {
 
     /** See {@code Crdts}. */
     public CompletionStage<Void> catchUp(Level level, Duration timeout) {
+        requireMembers(level);
         return request(promise -> new ReplicatorActor.CatchUpWith(level, timeout, promise), timeout);
     }
 
@@ -140,6 +208,7 @@ final class ReplicationNode {
 
     /** See {@code Crdts}. */
     public void close() {
+        storeLastWrites().toCompletableFuture().join();
         // Twice the actor's own limit, which it keeps to unless its thread does not run.
         long limitMillis = 2 * ReplicatorActor.CLOSE_LIMIT.toMillis();
         try {
@@ -155,11 +224,26 @@ final class ReplicationNode {
 
     /** Does what {@link #close} does, and does not wait for it; nor does the shutdown of a downed node, to which nobody listens. */
     private CompletionStage<Done> leave(CoordinatedShutdown shutdown) {
-        boolean isDowned = shutdown.getShutdownReason()
+        CompletionStage<Done> ended = end();
+        return isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : ended;
+    }
+
+    private static boolean isDowned(CoordinatedShutdown shutdown) {
+        return shutdown.getShutdownReason()
                 .filter(CoordinatedShutdown.clusterDowningReason()::equals)
                 .isPresent();
-        CompletionStage<Done> ended = end();
-        return isDowned ? CompletableFuture.completedFuture(Done.done()) : ended;
+    }
+
+    private CompletionStage<Done> storeLastWrites() {
+        if (log == null || isClosed.get() || !store.hasWritten()) {
+            return CompletableFuture.completedFuture(Done.done());
+        }
+        return flush(Level.STORED, STORE_LIMIT).handle((stored, failure) -> {
+            if (failure != null) {
+                LOG.warn("this node stops without knowing that its last writes to durable keys are stored");
+            }
+            return Done.done();
+        });
     }
 
     private CompletableFuture<Done> end() {
@@ -175,6 +259,7 @@ final class ReplicationNode {
     private final class ReplicationOfHandles implements Watching.Replication {
         @Override
         public CompletionStage<Void> refresh(int shard, Level level, Duration timeout) {
+            requireMembers(level);
             return request(promise -> new ReplicatorActor.Read(shard, level, timeout, promise), timeout);
         }
 

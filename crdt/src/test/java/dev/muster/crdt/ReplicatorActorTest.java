@@ -54,7 +54,13 @@ class ReplicatorActorTest {
             topics = new Topics(id, store, watching, CrdtSettings.lan().hideAfter(), System::nanoTime);
             actor = kit.system()
                     .systemActorOf(
-                            ReplicatorActor.create(id, store, topics, new Tallies(), CrdtSettings.lan(), stopped),
+                            ReplicatorActor.create(
+                                    id,
+                                    store,
+                                    new ReplicatorActor.Surroundings(topics, Map::of, null),
+                                    new Tallies(),
+                                    CrdtSettings.lan(),
+                                    stopped),
                             ReplicatorActor.NAME,
                             Props.empty());
         }

@@ -106,9 +106,14 @@ record Launch(
                 CommonValues.of(config));
     }
 
-    /** Whether an entity of this node writes to the journal. */
+    /** Whether this node keeps replicated data in the journal. */
+    boolean hasDurableKeys() {
+        return !config.getStringList(NodeConfig.DURABLE_KEYS).isEmpty();
+    }
+
+    /** Whether this node writes to the journal. */
     public JournalUse journalUse() {
-        return types.stream().anyMatch(Launch::writes) ? JournalUse.NEEDED : JournalUse.NOT_NEEDED;
+        return hasDurableKeys() || types.stream().anyMatch(Launch::writes) ? JournalUse.NEEDED : JournalUse.NOT_NEEDED;
     }
 
     private static boolean writes(EntityType<?> type) {

@@ -437,6 +437,16 @@ public final class Node implements AutoCloseable {
                     .set("datastax-java-driver.basic.contact-points", List.of(servers));
         }
 
+        /**
+         * Keeps the replicated data whose keys begin with one of these in the store, so that they outlive the cluster. They are written behind;
+         * {@link Node#flush} with {@link Level#STORED} waits for that.
+         *
+         * @param prefixes at most 64, of 1 to 128 bytes each; {@code *} stands for all keys
+         */
+        public Builder durableKeys(String... prefixes) {
+            return set(NodeConfig.DURABLE_KEYS, List.of(prefixes));
+        }
+
         /** Serves health and metrics on this port; 0 takes a free one. */
         public Builder web(int port) {
             return set("muster.web-port", port);

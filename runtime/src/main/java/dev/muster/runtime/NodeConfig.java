@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.formation.WrittenContacts;
@@ -35,6 +36,8 @@ final class NodeConfig {
 
     private static final String ROLES = "pekko.cluster.roles";
 
+    static final String DURABLE_KEYS = "muster.durable-keys";
+
     private NodeConfig() {}
 
     /**
@@ -62,6 +65,7 @@ final class NodeConfig {
         roles.add(ReleaseRoles.of(protocol.hash()));
         roles.add(MessageRoles.of(merged));
         roles.add(MessageRoles.STORED_MESSAGES);
+        roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
         required.put(ROLES, List.copyOf(roles));
         required.put(
                 "muster.persistence.sqlite.file",

@@ -13,6 +13,7 @@ import dev.muster.membership.downing.Review;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.runtime.durable.JournalLog;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.join.Joining;
@@ -28,6 +29,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +86,13 @@ final class NodeParts {
         CompletionStage<Void> unused = journal.contents().thenAccept(this::introduce);
         CrdtSettings replication =
                 launch.settings().profile() == Profile.LOCAL ? CrdtSettings.local() : CrdtSettings.lan();
-        this.crdts = Crdts.start(system, membership, replication);
+        this.crdts = launch.hasDurableKeys()
+                ? Crdts.start(
+                        system,
+                        membership,
+                        replication,
+                        new JournalLog(system, launch.settings().clusterName()))
+                : Crdts.start(system, membership, replication);
         NodeSettings.Hosting hosting = launch.settings().hosting();
         this.sharding = closing.add(
                 Sharding.start(system, launch.types(), new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
@@ -132,6 +140,7 @@ final class NodeParts {
                 launch.protocol().hash(),
                 system.settings().config().getBoolean("muster.keep-rollback"));
         awaitLease();
+        awaitDurableKeys();
         crdts.catchUp(Level.MAJORITY, CATCH_UP_LIMIT).whenComplete((done, late) -> caughtUp.complete(null));
     }
 
@@ -161,6 +170,21 @@ final class NodeParts {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
             log.warn("this node is up, but has no lease yet, so its entities refuse requests", e);
+        }
+    }
+
+    /** A node that went on without them would show an empty set where something is stored. */
+    private void awaitDurableKeys() {
+        try {
+            crdts.restored(settings().network().joinTimeout())
+                    .toCompletableFuture()
+                    .get();
+        } catch (ExecutionException e) {
+            throw new StartFailure(
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartFailure("the start was interrupted while the node waited for durable keys", e);
         }
     }
 

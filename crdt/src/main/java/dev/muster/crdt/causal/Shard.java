@@ -256,11 +256,17 @@ public final class Shard {
         });
     }
 
-    private @Nullable Replacement replacementBy(Write write) {
+    SortedTree<Write> writes() {
+        return writes;
+    }
+
+    @Nullable
+    Replacement replacementBy(Write write) {
         return replacements.isEmpty() ? null : replacements.find(Replacement.like(write.dot()));
     }
 
-    private @Nullable Write write(Dot dot) {
+    @Nullable
+    Write write(Dot dot) {
         return writes.find(Write.like(dot));
     }
 
@@ -341,58 +347,6 @@ public final class Shard {
                 keys = store.isEmpty() ? keys.without(store) : keys.with(store);
             }
             return new Shard(context, writes, owned, keys, replacements, fingerprint);
-        }
-    }
-
-    /** A delta in the making. */
-    private static final class Packing {
-        private final Shard shard;
-        private final List<Write> writes = new ArrayList<>();
-        private final Map<Dot, Replacement> replacements = new TreeMap<>();
-        private long left;
-
-        Packing(Shard shard, int bytes) {
-            this.shard = shard;
-            this.left = bytes;
-        }
-
-        boolean hasRoom() {
-            return left > 0;
-        }
-
-        boolean add(Write write) {
-            left -= Delta.sizeOf(
-                    write,
-                    writes.isEmpty() ? null : writes.get(writes.size() - 1).key());
-            writes.add(write);
-            Replacement replacement = shard.replacementBy(write);
-            if (replacement != null) {
-                put(replacement);
-            }
-            return hasRoom();
-        }
-
-        /** With its write, if that is in force. */
-        boolean add(Replacement replacement) {
-            if (hasRoom() && !replacements.containsKey(replacement.dot())) {
-                Write write = shard.write(replacement.dot());
-                if (write == null) {
-                    put(replacement);
-                } else {
-                    add(write);
-                }
-            }
-            return hasRoom();
-        }
-
-        private void put(Replacement replacement) {
-            replacements.put(replacement.dot(), replacement);
-            left -= Delta.sizeOf(replacement);
-        }
-
-        Delta delta() {
-            writes.sort(Write.BY_DOT);
-            return new Delta(writes, new ArrayList<>(replacements.values()), CausalContext.EMPTY);
         }
     }
 }

@@ -192,6 +192,12 @@ public final class Store implements Keyspace {
         }
     }
 
+    /** Whether this node has ever written or counted. */
+    public boolean hasWritten() {
+        writeCounted();
+        return places.stream().anyMatch(place -> place.shard.context().last(replica) > 0);
+    }
+
     /** The time of a write over a register written at {@code replaced}. */
     public HybridTime timeOver(HybridTime replaced) {
         synchronized (clock) {

@@ -2,12 +2,14 @@ package dev.muster.crdt.replication;
 
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.DeltaFormat;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * The wire format of {@link Envelope}: version, sender, receiver, kind of message, body. Equal envelopes have equal bytes.
@@ -35,6 +37,8 @@ final class Frames {
     private static final int ASK = 9;
     private static final int TOLD = 10;
     private static final int WANT = 11;
+    private static final int PERSIST = 12;
+    private static final int PERSISTED = 13;
 
     private Frames() {}
 
@@ -107,6 +111,11 @@ final class Frames {
             DeltaFormat.write(writer, from, told.context());
         } else if (message instanceof Message.Want want) {
             writer.varint(WANT).string(want.name()).varint(want.amount());
+        } else if (message instanceof Message.Persist persist) {
+            writer.varint(PERSIST).varint(persist.number());
+            persist.lasts().forEach(writer::varint);
+        } else if (message instanceof Message.Persisted persisted) {
+            writer.varint(PERSISTED).varint(persisted.number());
         } else {
             throw new AssertionError("unhandled " + message);
         }
@@ -119,15 +128,18 @@ final class Frames {
             case ACK -> new Message.Ack(reader.varint());
             case SUMMARY ->
                 new Message.Summary(reader.varint(), reader.fixed64(), reader.fixed64(), reader.varintAtMost(1) == 1);
-            case HASHES -> new Message.Hashes(reader.varint(), readLongs(reader, Key.SHARDS));
+            case HASHES -> new Message.Hashes(reader.varint(), readLongs(reader::fixed64, Key.SHARDS));
             case SEEN -> readSeen(reader, from);
             case BRANCHES ->
-                new Message.Branches(readShard(reader), readBranch(reader), readLongs(reader, Branch.CHILDREN));
+                new Message.Branches(
+                        readShard(reader), readBranch(reader), readLongs(reader::fixed64, Branch.CHILDREN));
             case NARROW -> readNarrow(reader);
             case DOUBTS -> new Message.Doubts(readShard(reader), DeltaFormat.readContext(reader, from));
             case ASK -> new Message.Ask(reader.varint(), readShard(reader));
             case TOLD -> new Message.Told(reader.varint(), DeltaFormat.readContext(reader, from));
             case WANT -> new Message.Want(reader.string(Store.KEY_BYTES), reader.varint());
+            case PERSIST -> new Message.Persist(reader.varint(), readLongs(reader::varint, Key.SHARDS));
+            case PERSISTED -> new Message.Persisted(reader.varint());
             default -> throw new MalformedFrameException("unknown kind of message " + kind);
         };
     }
@@ -172,10 +184,10 @@ final class Frames {
         return (int) reader.varintAtMost(Key.SHARDS - 1);
     }
 
-    private static List<Long> readLongs(FrameReader reader, int count) {
+    private static List<Long> readLongs(LongSupplier next, int count) {
         List<Long> longs = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            longs.add(reader.fixed64());
+            longs.add(next.getAsLong());
         }
         return longs;
     }

@@ -13,7 +13,9 @@ import dev.muster.crdt.keyspace.Settled;
 import dev.muster.membership.NodeId;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -95,15 +97,15 @@ final class GarbageCollection {
         });
     }
 
-    /** Returns the shards that this node wrote to. */
-    SortedSet<Integer> tick(long nowNanos, Collection<Neighbour> neighbours) {
+    /** Returns the shards that this node wrote to. While it is held, what departed replicas left stays. */
+    SortedSet<Integer> tick(long nowNanos, Collection<Neighbour> neighbours, boolean isHeld) {
         SortedSet<Integer> written = new TreeSet<>();
         if (nowNanos - nextNanos >= 0) {
             nextNanos = nowNanos + intervalNanos;
             forget(neighbours);
             long mine = departed();
-            boolean areLevel = neighbours.stream().allMatch(neighbour -> neighbour.isLevel(mine));
-            isClosed = areLevel && isMember && nowNanos - steadyAtNanos >= 0;
+            boolean areLevel = !isHeld && areLevel(neighbours);
+            isClosed = areLevel && isSteady(nowNanos);
             if (isClosed && (settled == null || settledDeparted != mine)) {
                 settle(mine);
             }
@@ -113,6 +115,21 @@ final class GarbageCollection {
             }
         }
         return written;
+    }
+
+    /** Whether all say the same of members and departed replicas as this node. */
+    boolean areLevel(Collection<Neighbour> neighbours) {
+        long mine = departed();
+        return neighbours.stream().allMatch(neighbour -> neighbour.isLevel(mine));
+    }
+
+    /** Whether the members have been the same for long enough to believe that these are all. */
+    boolean isSteady(long nowNanos) {
+        return isMember && nowNanos - steadyAtNanos >= 0;
+    }
+
+    Set<Long> replicas() {
+        return Collections.unmodifiableSet(members);
     }
 
     private void settle(long departed) {

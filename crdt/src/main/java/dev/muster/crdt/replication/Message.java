@@ -158,6 +158,24 @@ public sealed interface Message {
         }
     }
 
+    /**
+     * Tell me when my writes are in the store. Only for members with durable keys, which earlier releases cannot have.
+     *
+     * @param lasts by shard: the number of the asker's last write, or 0
+     */
+    record Persist(long number, List<Long> lasts) implements Message {
+        /** Checks the numbers and copies the list. */
+        public Persist {
+            lasts = List.copyOf(lasts);
+            if (lasts.size() != Key.SHARDS || lasts.stream().anyMatch(last -> last < 0)) {
+                throw new IllegalArgumentException("must be " + Key.SHARDS + " numbers from 0, were " + lasts);
+            }
+        }
+    }
+
+    /** The answer to {@link Persist}. */
+    record Persisted(long number) implements Message {}
+
     private static void requireBelow(Branch branch) {
         if (branch.isDeepest()) {
             throw new IllegalArgumentException("branch must have others below it, was " + branch);

@@ -4,6 +4,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.membership.NodeId;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -39,6 +40,11 @@ final class Neighbour {
     /** How many times in a row it let the time for an acknowledgement pass. */
     int silences;
 
+    /** The shards of which it is to be asked what it has seen; see {@link Questions}. */
+    final BitSet questions = new BitSet(0);
+    /** When it may be asked that again. */
+    long questionsAtNanos;
+
     /** When to ask it whether we differ. */
     long summaryAtNanos;
     /** When to tell it next how we differ. */
@@ -57,6 +63,7 @@ final class Neighbour {
         this.node = node;
         this.summaryAtNanos = nowNanos;
         this.hashesAtNanos = nowNanos;
+        this.questionsAtNanos = nowNanos;
         Arrays.fill(seen, CausalContext.EMPTY);
     }
 

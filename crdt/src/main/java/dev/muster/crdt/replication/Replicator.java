@@ -7,6 +7,9 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.durable.Commit;
+import dev.muster.crdt.durable.LogTask;
+import dev.muster.crdt.durable.StoredState;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Pure;
@@ -14,7 +17,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
@@ -46,6 +51,7 @@ public final class Replicator {
     private final Requests requests;
     private final Rights rights;
     private final Sessions sessions;
+    private final Storing storing;
     private final TreeMap<NodeId, Neighbour> neighbours = new TreeMap<>();
 
     /** By shard: the last of our own writes the neighbours have been told of, or are owed. */
@@ -62,10 +68,12 @@ public final class Replicator {
         this.comparison = new Comparison(keyspace, garbageCollection, settings, random);
         this.requests = new Requests(keyspace, comparison, retransmitNanos);
         this.sessions = new Sessions(keyspace, comparison, garbageCollection, retransmitNanos);
+        this.storing = new Storing(self, keyspace, garbageCollection, neighbours, retransmitNanos);
     }
 
-    /** The nodes to keep equal with from now on; this node itself is ignored. */
-    public void neighbours(long nowNanos, SortedSet<NodeId> nodes) {
+    /** The members to keep equal with from now on, and this node for as long as it is one. */
+    public void members(long nowNanos, SortedMap<NodeId, Abilities> members) {
+        Set<NodeId> nodes = members.keySet();
         neighbours.keySet().retainAll(nodes);
         for (NodeId node : nodes) {
             if (!node.equals(self)) {
@@ -74,6 +82,7 @@ public final class Replicator {
         }
         garbageCollection.members(nowNanos, neighbours.navigableKeySet());
         neighbours.values().forEach(neighbour -> neighbour.membersChanged(nowNanos));
+        storing.members(members);
     }
 
     /** This node wrote to a shard; the keyspace already holds it. Sent with the next tick. */
@@ -90,23 +99,57 @@ public final class Replicator {
     /** Sends what is owed, what was not acknowledged in time, and due summaries. Call every flush interval. */
     public List<Send> tick(long nowNanos) {
         List<Send> sends = new ArrayList<>();
-        garbageCollection.tick(nowNanos, neighbours.values()).forEach(this::written);
+        storing.tick(nowNanos, sends).forEach((number, restored) -> {
+            neighbours.values().forEach(neighbour -> neighbour.owe(number, restored));
+            written(number);
+        });
+        garbageCollection
+                .tick(nowNanos, neighbours.values(), storing.holdsGarbage(nowNanos))
+                .forEach(this::written);
         for (Neighbour neighbour : neighbours.values()) {
             if (neighbour.isFlying() && nowNanos - neighbour.retransmitAtNanos >= 0) {
                 neighbour.silences++;
                 neighbour.loseFlights();
             }
             flush(nowNanos, neighbour, sends);
-            comparison.tick(nowNanos, neighbour, sends);
+            if (!storing.isRestoring()) {
+                comparison.tick(nowNanos, neighbour, sends);
+            }
         }
         requests.tick(nowNanos, neighbours.values(), sends);
         rights.tick(nowNanos, neighbours.values(), sends);
         sessions.tick(nowNanos, neighbours.values(), sends);
+        storing.exchange(nowNanos, sends);
+        Questions.tick(nowNanos, retransmitNanos, neighbours.values(), sends);
         return sends;
+    }
+
+    /** What is to be done with the log of durable keys. Call after each tick and message, and tell how it ends. */
+    public Optional<LogTask> logTask(long nowNanos) {
+        return Optional.ofNullable(storing.task(nowNanos));
+    }
+
+    /** The log is open, and has this. */
+    public void logOpened(long nowNanos, StoredState found) {
+        storing.opened(nowNanos, found);
+    }
+
+    /** The commit is in the log. Those who wait for it are told with the next tick. */
+    public void logAppended(Commit commit) {
+        storing.appended(commit);
+    }
+
+    /** The task has failed, or nobody knows. */
+    public void logFailed(long nowNanos) {
+        storing.failed(nowNanos);
     }
 
     /** Asks to be told in {@link #ended} when enough members have all that this node has written so far. */
     public void flush(long nowNanos, long number, Level level, Duration timeout) {
+        if (level.equals(Level.STORED)) {
+            storing.flushes().add(number, nowNanos + timeout.toNanos(), announced);
+            return;
+        }
         List<CausalContext> written = new ArrayList<>(Key.SHARDS);
         for (long last : announced) {
             written.add(last == 0 ? CausalContext.EMPTY : CausalContext.of(self.uid(), 1, last));
@@ -143,6 +186,7 @@ public final class Replicator {
     public List<Outcome> ended(long nowNanos) {
         List<Outcome> ended = requests.ended(nowNanos, neighbours.values());
         ended.addAll(sessions.ended());
+        storing.flushes().drainEnded(ended);
         return ended;
     }
 
@@ -152,14 +196,17 @@ public final class Replicator {
      */
     public List<Send> close(long nowNanos) {
         rights.close().forEach(this::written);
+        storing.close();
         List<Send> sends = new ArrayList<>();
         neighbours.values().forEach(neighbour -> flush(nowNanos, neighbour, bufferBytes, sends));
         return sends;
     }
 
-    /** Whether every neighbour has acknowledged all it was owed. */
+    /** Whether every neighbour has acknowledged all it was owed, and the log has what this node was to store. */
     public boolean hasHandedOver() {
-        return neighbours.values().stream().allMatch(neighbour -> neighbour.owed.isEmpty() && !neighbour.isFlying());
+        return storing.hasHandedOver()
+                && neighbours.values().stream()
+                        .allMatch(neighbour -> neighbour.owed.isEmpty() && !neighbour.isFlying());
     }
 
     /** A message from a node. Nothing is taken from a node that is no neighbour: it is not yet, or no longer, a member. */
@@ -180,6 +227,14 @@ public final class Replicator {
             sends.add(new Send(from, new Message.Told(ask.number(), context)));
         } else if (message instanceof Message.Told told) {
             requests.told(nowNanos, neighbour, told, sends);
+            Questions.told(neighbour, told);
+            storing.told(from, told);
+        } else if (message instanceof Message.Persist persist) {
+            storing.persist(from, persist);
+            storing.exchange(nowNanos, sends);
+        } else if (message instanceof Message.Persisted persisted) {
+            storing.flushes().persisted(persisted.number());
+            storing.exchange(nowNanos, sends);
         } else {
             comparison.receive(nowNanos, neighbour, message, sends);
         }

@@ -3,11 +3,11 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;
-import dev.muster.crdt.LevelNotReached;
-import dev.muster.crdt.NotCaughtUp;
-import dev.muster.crdt.RightsNotReceived;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.durable.Commit;
+import dev.muster.crdt.durable.LogAccess;
+import dev.muster.crdt.durable.LogTask;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
@@ -17,11 +17,18 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.Identify;
@@ -36,12 +43,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.Patterns;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives {@link Replicator}: turns frames, membership events and ticks into calls, and what it sends into frames. One per node, at
  * the same path on each, so that no directory is needed.
  */
-public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> {
+public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> implements LogTask.Handler {
     /** Name below the system guardian. */
     public static final String NAME = "muster-crdt";
 
@@ -59,17 +67,31 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private final NodeId self;
     private final Store store;
-    private final MembershipFollower presence;
+
     private final Tallies tallies;
     private final TimerScheduler<Command> timers;
     private final CompletableFuture<Done> stopped;
     private final Replicator replicator;
     private final Map<NodeId, ActorRef<Command>> peers = new HashMap<>();
     private final Map<Long, NodeId> members = new HashMap<>();
-    private final Map<Long, Promise> promises = new HashMap<>();
-    private final Map<Long, Take> takes = new HashMap<>();
-    private long lastRequest;
+    private final SortedMap<NodeId, Abilities> abilities = new TreeMap<>();
+    private final Promises promises = new Promises();
+    private final Surroundings surroundings;
+    /** Whether a member's roles were not known when last looked at. */
+    private boolean lacksRoles;
+
     private Roster roster = Roster.EMPTY;
+
+    /**
+     * What the actor has of its node beside the data.
+     *
+     * @param roles of the members as Pekko knows them now, which may lag behind the events
+     * @param log null if this node has no durable keys
+     */
+    public record Surroundings(
+            MembershipFollower presence,
+            Supplier<Map<NodeId, Set<String>>> roles,
+            @Nullable LogAccess log) {}
 
     /** What the actor understands. */
     public sealed interface Command
@@ -77,6 +99,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                     Malformed,
                     Changed,
                     Identified,
+                    LogEnded,
                     Flush,
                     Read,
                     CatchUp,
@@ -100,6 +123,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     /** A peer said which actor it is, or did not in time. */
     private record Identified(NodeId node, Optional<org.apache.pekko.actor.ActorRef> actor) implements Command {}
 
+    /** A task of the log has ended; this tells the replicator how. */
+    private record LogEnded(Consumer<Replicator> news) implements Command {}
+
     /** Keep the promise once enough members have what this node has written. */
     public record Flush(Level level, Duration timeout, CompletableFuture<Void> promise) implements Command {}
 
@@ -117,17 +143,6 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     /** Keep the promise once this node has all that enough members have. */
     public record CatchUpWith(Level level, Duration timeout, CompletableFuture<Void> promise) implements Command {}
-
-    /**
-     * What was promised to whom.
-     *
-     * @param failure what to say if it cannot be kept
-     */
-    private record Promise(CompletableFuture<Void> future, Function<Outcome, RuntimeException> failure) {
-        static Promise of(Level level, CompletableFuture<Void> future) {
-            return new Promise(future, outcome -> new LevelNotReached(level, outcome.reached(), outcome.needed()));
-        }
-    }
 
     /** Send what is left and stop once it is acknowledged, or after {@link #CLOSE_LIMIT}. */
     public enum Close implements Command {
@@ -148,7 +163,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
             CompletableFuture<Done> stopped,
             NodeId self,
             Store store,
-            MembershipFollower presence,
+            Surroundings surroundings,
             Tallies tallies,
             CrdtSettings settings) {
         super(context);
@@ -156,7 +171,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         this.stopped = stopped;
         this.self = self;
         this.store = store;
-        this.presence = presence;
+        this.surroundings = surroundings;
         this.tallies = tallies;
         this.replicator = new Replicator(self, store, settings, new SplittableRandom(self.uid()));
     }
@@ -169,13 +184,13 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     public static Behavior<Command> create(
             NodeId self,
             Store store,
-            MembershipFollower presence,
+            Surroundings surroundings,
             Tallies tallies,
             CrdtSettings settings,
             CompletableFuture<Done> stopped) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(Tick.INSTANCE, settings.flushInterval());
-            return new ReplicatorActor(context, timers, stopped, self, store, presence, tallies, settings);
+            return new ReplicatorActor(context, timers, stopped, self, store, surroundings, tallies, settings);
         }));
     }
 
@@ -187,6 +202,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                 .onMessage(Changed.class, changed -> membersChanged(changed.event()))
                 .onMessage(Malformed.class, this::malformed)
                 .onMessage(Identified.class, this::identified)
+                .onMessage(LogEnded.class, this::logEnded)
                 .onMessage(Flush.class, this::flush)
                 .onMessage(Read.class, this::read)
                 .onMessage(Take.class, this::take)
@@ -203,6 +219,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private Receive<Command> closing() {
         return newReceiveBuilder()
                 .onMessage(Tick.class, tick -> untilHandedOver(tick()))
+                .onMessage(LogEnded.class, ended -> untilHandedOver(logEnded(ended)))
                 .onMessage(Envelope.class, envelope -> untilHandedOver(received(envelope)))
                 .onMessage(Changed.class, changed -> untilHandedOver(membersChanged(changed.event())))
                 .onMessage(Malformed.class, this::malformed)
@@ -215,7 +232,13 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> flush() {
-        presence.tick(System.nanoTime());
+        if (lacksRoles) {
+            Map<NodeId, Set<String>> roles = surroundings.roles.get();
+            if (roles.keySet().containsAll(roster.present())) {
+                tellMembers(roles);
+            }
+        }
+        surroundings.presence.tick(System.nanoTime());
         store.flush(replicator::written);
         return tick();
     }
@@ -227,21 +250,21 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> flush(Flush request) {
-        flush();
-        promises.put(++lastRequest, Promise.of(request.level(), request.promise()));
-        replicator.flush(System.nanoTime(), lastRequest, request.level(), request.timeout());
-        return keepPromises();
+        store.flush(replicator::written);
+        long number = promises.ofLevel(request.level(), request.promise());
+        replicator.flush(System.nanoTime(), number, request.level(), request.timeout());
+        return tick();
     }
 
     private Behavior<Command> read(Read request) {
-        promises.put(++lastRequest, Promise.of(request.level(), request.promise()));
-        replicator.read(System.nanoTime(), lastRequest, request.level(), request.timeout(), request.shard());
+        long number = promises.ofLevel(request.level(), request.promise());
+        replicator.read(System.nanoTime(), number, request.level(), request.timeout(), request.shard());
         return tick();
     }
 
     private Behavior<Command> take(Take request) {
-        takes.put(++lastRequest, request);
-        replicator.take(System.nanoTime(), lastRequest, request.key(), request.amount(), request.timeout());
+        long number = promises.ofTake(request);
+        replicator.take(System.nanoTime(), number, request.key(), request.amount(), request.timeout());
         return tick();
     }
 
@@ -253,55 +276,49 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> catchUp(CatchUp request) {
-        promises.put(
-                ++lastRequest,
-                new Promise(
-                        request.promise(),
-                        outcome -> new NotCaughtUp(outcome.reached(), outcome.needed(), outcome.isHopeless())));
-        replicator.catchUp(System.nanoTime(), lastRequest, request.token(), request.timeout());
+        long number = promises.ofSession(request.promise());
+        replicator.catchUp(System.nanoTime(), number, request.token(), request.timeout());
         return this;
     }
 
     private Behavior<Command> catchUpWith(CatchUpWith request) {
-        promises.put(++lastRequest, Promise.of(request.level(), request.promise()));
-        replicator.catchUp(System.nanoTime(), lastRequest, request.level(), request.timeout());
+        long number = promises.ofLevel(request.level(), request.promise());
+        replicator.catchUp(System.nanoTime(), number, request.level(), request.timeout());
         return keepPromises();
     }
 
     private Behavior<Command> keepPromises() {
         ActorRef<Command> actor = getContext().getSelf();
-        for (Taking taking : replicator.takings(System.nanoTime())) {
-            Take take = Objects.requireNonNull(takes.remove(taking.number()));
-            ANSWERING.execute(() -> keep(take, taking, actor));
-        }
-        for (Outcome outcome : replicator.ended(System.nanoTime())) {
-            Promise promise = Objects.requireNonNull(promises.remove(outcome.number()));
-            ANSWERING.execute(() -> keep(promise, outcome));
-        }
+        replicator.takings(System.nanoTime()).forEach(taking -> promises.ended(taking, actor));
+        replicator.ended(System.nanoTime()).forEach(promises::ended);
+        replicator.logTask(System.nanoTime()).ifPresent(task -> task.handledBy(this));
         return this;
     }
 
-    /** Whoever was told meanwhile that it failed, or has given up, must not have taken anything. */
-    private static void keep(Take take, Taking taking, ActorRef<Command> actor) {
-        switch (taking.end()) {
-            case TAKEN -> {
-                if (!take.promise.complete(true)) {
-                    actor.tell(new GiveBack(take.key(), take.amount()));
-                }
-            }
-            case TOO_LITTLE_LEFT -> take.promise.complete(false);
-            case RIGHTS_NOT_RECEIVED ->
-                take.promise.completeExceptionally(
-                        new RightsNotReceived(take.key.field(), taking.rights(), take.amount()));
-        }
+    @Override
+    public void open() {
+        await(LogAccess::open, (machine, found) -> machine.logOpened(System.nanoTime(), found));
     }
 
-    private static void keep(Promise promise, Outcome outcome) {
-        if (outcome.reached() >= outcome.needed()) {
-            promise.future.complete(null);
-        } else {
-            promise.future.completeExceptionally(promise.failure.apply(outcome));
-        }
+    @Override
+    public void append(Commit commit) {
+        await(log -> log.store(commit).thenApply(done -> commit), Replicator::logAppended);
+    }
+
+    private <T> void await(Function<LogAccess, CompletionStage<T>> task, BiConsumer<Replicator, T> success) {
+        CompletionStage<T> end = task.apply(Objects.requireNonNull(surroundings.log));
+        getContext()
+                .pipeToSelf(
+                        end,
+                        (result, failure) -> new LogEnded(
+                                failure == null
+                                        ? machine -> success.accept(machine, result)
+                                        : machine -> machine.logFailed(System.nanoTime())));
+    }
+
+    private Behavior<Command> logEnded(LogEnded ended) {
+        ended.news.accept(replicator);
+        return tick();
     }
 
     private Behavior<Command> received(Envelope envelope) {
@@ -317,12 +334,22 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private Behavior<Command> membersChanged(MembershipEvent event) {
         roster = roster.after(event);
-        replicator.neighbours(System.nanoTime(), roster.present());
+        tellMembers(surroundings.roles.get());
         peers.keySet().retainAll(roster.present());
         members.clear();
         roster.present().forEach(node -> members.put(node.uid(), node));
-        presence.changed(System.nanoTime(), event);
+        surroundings.presence.changed(System.nanoTime(), event);
         return this;
+    }
+
+    private void tellMembers(Map<NodeId, Set<String>> roles) {
+        abilities.keySet().retainAll(roster.present());
+        for (NodeId node : roster.present()) {
+            Set<String> own = roles.get(node);
+            abilities.put(node, own == null ? abilities.getOrDefault(node, Abilities.PRESUMED) : Abilities.of(own));
+        }
+        lacksRoles = !roles.keySet().containsAll(roster.present());
+        replicator.members(System.nanoTime(), abilities);
     }
 
     private Behavior<Command> malformed(Malformed frame) {

@@ -46,6 +46,8 @@ class FramesTest {
                 new Message.Doubts(3, dots),
                 new Message.Ask(7, 3),
                 new Message.Told(7, dots),
+                new Message.Persist(7, Collections.nCopies(Key.SHARDS, 300L)),
+                new Message.Persisted(7),
                 new Message.Want("stock", 5));
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Crdts;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Store;
@@ -10,8 +11,12 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.simulation.VirtualNetwork;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
+import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
@@ -40,12 +45,19 @@ public final class SimulatedCluster {
     /** Whether a node that starts again is the replica it was before, though it has forgotten everything. */
     boolean reusesReplicas;
 
+    /** Of the nodes that start from now on. */
+    Abilities abilities = Abilities.of(Crdts.roles(List.of()));
+
+    final SimulatedLog log;
+    private final Map<NodeId, Abilities> abilitiesOf = new HashMap<>();
+
     long sentBytes;
     long sentFrames;
 
     public SimulatedCluster(long seed, CrdtSettings settings, int count) {
         this.network = new VirtualNetwork<>(seed);
         this.settings = settings;
+        this.log = new SimulatedLog(network, new Random(seed));
         for (int number = 0; number < count; number++) {
             start(number);
         }
@@ -72,8 +84,13 @@ public final class SimulatedCluster {
 
     /** Ends a node without a word; the others hear of it one after another. */
     public void crash(int number) {
+        network.crash(node(number).id.address());
+        remove(number);
+    }
+
+    /** The others go on without a node, which does not hear of it. */
+    void remove(int number) {
         Node dead = node(number);
-        network.crash(dead.id.address());
         nodes.remove(dead.id.address());
         long delay = SECOND;
         for (Node other : nodes.values()) {
@@ -140,6 +157,7 @@ public final class SimulatedCluster {
 
         Node(NodeId id) {
             this.id = id;
+            abilitiesOf.put(id, abilities);
             this.store = new Store(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
             this.topics =
                     new Topics(id, store, Handles.watching(Runnable::run), settings.hideAfter(), network::nowNanos);
@@ -148,7 +166,9 @@ public final class SimulatedCluster {
 
         void hears(MembershipEvent event) {
             roster = roster.after(event);
-            replicator.neighbours(network.nowNanos(), roster.present());
+            SortedMap<NodeId, Abilities> members = new TreeMap<>();
+            roster.present().forEach(node -> members.put(node, abilitiesOf.get(node)));
+            replicator.members(network.nowNanos(), members);
             topics.changed(network.nowNanos(), event);
         }
 
@@ -156,6 +176,7 @@ public final class SimulatedCluster {
             topics.tick(nowNanos);
             store.flush(replicator::written);
             replicator.tick(nowNanos).forEach(this::send);
+            replicator.logTask(nowNanos).ifPresent(task -> task.handledBy(log.at(this)));
         }
 
         /** The last tick and the handing over; the node stays to be asked. */

@@ -161,11 +161,12 @@ public final class CassandraJournal extends AsyncWriteJournal {
         return known == null ? logs.begin(sender(), persistenceId) : known;
     }
 
-    /** Persistence ids of entities begin with the name of their type. */
+    /** Persistence ids of entities begin with the name of their type. Muster's own logs need the fence on every write. */
     private Fencing fencing(String persistenceId) {
         int end = persistenceId.indexOf('|');
         String type = end < 0 ? persistenceId : persistenceId.substring(0, end);
-        return session.settings().isEachWriteFenced(type) ? Fencing.EVERY_WRITE : Fencing.AT_RECOVERY;
+        boolean isOurs = end < 0 && persistenceId.startsWith("muster:");
+        return isOurs || session.settings().isEachWriteFenced(type) ? Fencing.EVERY_WRITE : Fencing.AT_RECOVERY;
     }
 
     private CompletableFuture<Boolean> counted(CompletableFuture<Boolean> write, int events) {

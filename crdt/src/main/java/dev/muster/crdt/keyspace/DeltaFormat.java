@@ -1,4 +1,4 @@
-package dev.muster.crdt.replication;
+package dev.muster.crdt.keyspace;
 
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.LWWRegister;
@@ -10,7 +10,6 @@ import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Replacement;
 import dev.muster.crdt.causal.Write;
-import dev.muster.crdt.keyspace.Store;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -21,11 +20,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wire format of deltas and contexts. The replicas but the sender, which the frame names, are listed once and then named by
+ * The format of deltas and contexts, on the wire and in the store. The replicas but the sender, which the frame names, are listed once and then named by
  * their place in the list; a number is written as its distance from the one before, and a key once for writes that follow each other.
  * Equal deltas of one sender have equal bytes.
  */
-final class DeltaFormat {
+public final class DeltaFormat {
+    /** More than fit into a frame. */
+    private static final int MOST_ITEMS = 240 << 10;
+
     /** The least an interval, a write and a replacement take. */
     private static final int RUN_BYTES = 3;
 
@@ -39,7 +41,7 @@ final class DeltaFormat {
 
     private DeltaFormat() {}
 
-    static void write(FrameWriter writer, long sender, Delta delta) {
+    public static void write(FrameWriter writer, long sender, Delta delta) {
         Replicas replicas = Replicas.of(sender, delta.context());
         replicas.write(writer);
         writer.varint(delta.writes().size());
@@ -66,10 +68,10 @@ final class DeltaFormat {
         writeRuns(writer, replicas, delta.dead());
     }
 
-    static Delta read(FrameReader reader, long sender) {
+    public static Delta read(FrameReader reader, long sender) {
         long[] replicas = readReplicas(reader, sender);
         List<Write> writes = new ArrayList<>();
-        int count = reader.count(Frames.FRAME_BYTES, WRITE_BYTES);
+        int count = reader.count(MOST_ITEMS, WRITE_BYTES);
         Dot before = null;
         Key key = null;
         for (int i = 0; i < count; i++) {
@@ -79,7 +81,7 @@ final class DeltaFormat {
             before = dot;
         }
         List<Replacement> replacements = new ArrayList<>();
-        count = reader.count(Frames.FRAME_BYTES, REPLACEMENT_BYTES);
+        count = reader.count(MOST_ITEMS, REPLACEMENT_BYTES);
         before = null;
         for (int i = 0; i < count; i++) {
             Dot dot = readDot(reader, replicas, before);
@@ -89,13 +91,13 @@ final class DeltaFormat {
         return new Delta(writes, replacements, readRuns(reader, replicas));
     }
 
-    static void write(FrameWriter writer, long sender, CausalContext context) {
+    public static void write(FrameWriter writer, long sender, CausalContext context) {
         Replicas replicas = Replicas.of(sender, context);
         replicas.write(writer);
         writeRuns(writer, replicas, context);
     }
 
-    static CausalContext readContext(FrameReader reader, long sender) {
+    public static CausalContext readContext(FrameReader reader, long sender) {
         return readRuns(reader, readReplicas(reader, sender));
     }
 
@@ -122,7 +124,7 @@ final class DeltaFormat {
     }
 
     private static long[] readReplicas(FrameReader reader, long sender) {
-        long[] replicas = new long[1 + reader.count(Frames.FRAME_BYTES, Long.BYTES)];
+        long[] replicas = new long[1 + reader.count(MOST_ITEMS, Long.BYTES)];
         replicas[0] = sender;
         for (int place = 1; place < replicas.length; place++) {
             replicas[place] = reader.fixed64();
@@ -162,7 +164,7 @@ final class DeltaFormat {
     }
 
     private static CausalContext readRuns(FrameReader reader, long[] replicas) {
-        int count = reader.count(Frames.FRAME_BYTES, RUN_BYTES);
+        int count = reader.count(MOST_ITEMS, RUN_BYTES);
         CausalContext.Builder runs = new CausalContext.Builder();
         int before = -1;
         long known = 0;

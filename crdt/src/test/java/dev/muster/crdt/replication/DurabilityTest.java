@@ -1,0 +1,256 @@
+package dev.muster.crdt.replication;
+
+import static dev.muster.crdt.replication.DurableSchedule.COUNTER;
+import static dev.muster.crdt.replication.DurableSchedule.PASSING;
+import static dev.muster.crdt.replication.DurableSchedule.SET;
+import static dev.muster.crdt.replication.DurableSchedule.add;
+import static dev.muster.crdt.replication.DurableSchedule.element;
+import static dev.muster.crdt.replication.DurableSchedule.remove;
+import static dev.muster.crdt.replication.DurableSchedule.set;
+import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.crdt.AWSet;
+import dev.muster.crdt.Crdts;
+import dev.muster.crdt.Level;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Store;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Durable keys in simulation. */
+class DurabilityTest {
+    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 30);
+
+    private final SimulatedCluster cluster = DurableSchedule.cluster(1, 3);
+    private long flushes;
+
+    @Test
+    void what_was_flushed_is_there_once_whatever_fails() {
+        IntStream.range(0, SEEDS).forEach(seed -> new DurableSchedule(seed).run());
+    }
+
+    enum Bug {
+        NO_FENCE,
+        A_FLUSH_DOES_NOT_WAIT,
+        ONLY_THE_SNAPSHOT_IS_READ,
+        THE_WRITER_DOES_NOT_READ
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_broken_rule_is_noticed(Bug bug) {
+        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(seed -> {
+                    DurableSchedule schedule = new DurableSchedule(seed);
+                    plant(bug, schedule.cluster);
+                    schedule.run();
+                }))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("call");
+    }
+
+    private static void plant(Bug bug, SimulatedCluster cluster) {
+        switch (bug) {
+            case NO_FENCE -> cluster.log.isFenced = false;
+            case A_FLUSH_DOES_NOT_WAIT ->
+                cluster.sending = (from, message) -> message instanceof Message.Persist persist
+                        ? new Message.Persist(persist.number(), Collections.nCopies(Key.SHARDS, 0L))
+                        : message;
+            case ONLY_THE_SNAPSHOT_IS_READ -> cluster.log.reading = all -> all.subList(0, Math.min(1, all.size()));
+            case THE_WRITER_DOES_NOT_READ -> cluster.log.reading = all -> List.of();
+        }
+    }
+
+    @Test
+    void a_backup_that_is_restored_under_a_cluster_brings_nothing_back_and_is_brought_up_to_date() {
+        add(cluster.node(0), SET, 1);
+        cluster.node(0).store.counter(COUNTER).add(5);
+        assertThat(isFlushed(0)).isTrue();
+        List<byte[]> backup = List.copyOf(cluster.log.records);
+        remove(restartAll(), 1);
+        cluster.runFor(10 * SECOND);
+
+        cluster.log.restore(backup);
+        cluster.crash(0);
+        cluster.start(0);
+        cluster.network()
+                .afterEach(() -> assertThat(cluster.all())
+                        .allMatch(node -> set(node, SET).size() == 0
+                                && node.store.counter(COUNTER).value() <= 5));
+        cluster.runFor(10 * SECOND);
+
+        assertThat(restartAll().store.counter(COUNTER).value()).isEqualTo(5);
+    }
+
+    @Test
+    void a_change_costs_the_same_beside_a_large_set_and_other_keys_cost_nothing() {
+        for (int number = 0; number < 20_000; number++) {
+            add(cluster.node(1), SET, number);
+            add(cluster.node(1), PASSING, number);
+        }
+        assertThat(isFlushed(1)).isTrue();
+        long before = cluster.log.writtenBytes;
+
+        add(cluster.node(1), PASSING, -1);
+        cluster.runFor(SECOND);
+        assertThat(cluster.log.writtenBytes).isEqualTo(before);
+        add(cluster.node(1), SET, -1);
+        cluster.runFor(SECOND);
+        assertThat(cluster.log.writtenBytes - before).isBetween(1L, 64L);
+
+        SimulatedCluster.Node next = restartAll();
+        assertThat(set(next, SET).size()).isEqualTo(20_001);
+        assertThat(set(next, PASSING).size()).isZero();
+        assertThat(next.store.shard(SET.shard()).context().runCount()).isEqualTo(1);
+    }
+
+    @Test
+    void the_log_does_not_grow_with_the_history() {
+        SimulatedCluster.Node node = cluster.node(0);
+        for (int count = 0; count < 100; count++) {
+            node.store.write(
+                    SET.shard(), shard -> AWSet.in(shard, SET).added(node.id.uid(), new byte[Store.ELEMENT_BYTES]));
+            assertThat(isFlushed(0)).isTrue();
+            assertThat(cluster.log.records).hasSizeLessThan(20);
+        }
+    }
+
+    @Test
+    void a_commit_that_was_cut_short_does_not_count() {
+        add(cluster.node(0), SET, -1);
+        assertThat(isFlushed(0)).isTrue();
+        remove(cluster.node(0), -1);
+        IntStream.range(0, 10_000).forEach(number -> add(cluster.node(0), SET, number));
+        assertThat(isFlushed(0)).isTrue();
+
+        cluster.log.records.remove(cluster.log.records.size() - 1);
+
+        AWSet found = set(restartAll(), SET);
+        assertThat(found.size()).isEqualTo(1);
+        assertThat(found.contains(element(-1))).isTrue();
+    }
+
+    @Test
+    void while_the_store_fails_a_flush_does_and_the_write_is_stored_later() {
+        cluster.runFor(5 * SECOND);
+        cluster.log.failures = 1;
+        add(cluster.node(1), SET, 1);
+
+        assertThat(isFlushed(1)).isFalse();
+        assertThat(cluster.areEqual()).isTrue();
+        cluster.log.failures = 0;
+        cluster.runFor(10 * SECOND);
+
+        assertThat(set(restartAll(), SET).size()).isEqualTo(1);
+    }
+
+    @Test
+    void a_prefix_of_any_member_counts_also_for_earlier_writes_and_stays_when_no_member_has_it() {
+        add(cluster.node(1), SET, 1);
+        add(cluster.node(1), PASSING, 1);
+        assertThat(isFlushed(1)).isTrue();
+
+        cluster.abilities = Abilities.of(Crdts.roles(List.of("pass*")));
+        cluster.start(3);
+        assertThat(isFlushed(3)).isTrue();
+        cluster.crash(3);
+        restartAll();
+
+        SimulatedCluster.Node next = restartAll();
+        assertThat(List.of(set(next, SET).size(), set(next, PASSING).size())).containsExactly(1, 1);
+    }
+
+    @Test
+    void members_that_do_not_store_get_no_new_message_and_count_nothing_twice_when_they_are_left_alone() {
+        Abilities storing = cluster.abilities;
+        cluster.abilities = Abilities.of(List.of());
+        for (int number = 0; number < 2; number++) {
+            cluster.crash(number);
+            cluster.start(number);
+        }
+        cluster.receiving = (at, message) -> {
+            assertThat(message).isNotInstanceOfAny(Message.Persist.class, Message.Persisted.class);
+            return message;
+        };
+        cluster.node(0).store.counter(COUNTER).add(100);
+        cluster.node(2).store.counter(COUNTER).add(10);
+        assertThat(isFlushed(2)).isTrue();
+
+        cluster.isolate(2);
+        cluster.node(2).store.counter(COUNTER).add(1);
+        assertThat(isFlushed(2)).isFalse();
+        cluster.crash(2);
+        cluster.network().heal();
+        cluster.runFor(10 * SECOND);
+        cluster.abilities = storing;
+        cluster.start(2);
+        cluster.runFor(10 * SECOND);
+
+        assertThat(restartAll().store.counter(COUNTER).value()).isEqualTo(110);
+    }
+
+    @Test
+    void a_flush_fails_at_once_when_too_many_wait() {
+        Replicator replicator = cluster.node(1).replicator;
+
+        IntStream.rangeClosed(0, StoredFlushes.MOST)
+                .forEach(number -> replicator.flush(0, number, Level.STORED, Duration.ofDays(1)));
+
+        assertThat(replicator.ended(0)).containsExactly(new Outcome(StoredFlushes.MOST, 0, 1, false));
+    }
+
+    private boolean isFlushed(int number) {
+        SimulatedCluster.Node node = cluster.node(number);
+        node.store.flush(node.replicator::written);
+        node.replicator.flush(cluster.network().nowNanos(), ++flushes, Level.STORED, Duration.ofSeconds(10));
+        return cluster.end(node).reached() == 1;
+    }
+
+    /** Gives a node that does not read the log itself. */
+    private SimulatedCluster.Node restartAll() {
+        IntStream.range(0, 3).forEach(cluster::crash);
+        IntStream.range(0, 3).forEach(cluster::start);
+        cluster.runFor(10 * SECOND);
+        return cluster.node(2);
+    }
+
+    @Test
+    void a_writer_that_was_removed_unawares_stores_nothing_though_it_takes_the_fence_again() {
+        SimulatedCluster.Node removed = cluster.node(0);
+        removed.store.counter(COUNTER).add(10);
+        assertThat(isFlushed(0)).isTrue();
+        cluster.remove(0);
+        cluster.runFor(10 * SECOND);
+
+        removed.store.counter(COUNTER).add(1);
+        cluster.runFor(10 * SECOND);
+        cluster.network().crash(removed.id.address());
+        cluster.start(0);
+
+        assertThat(restartAll().store.counter(COUNTER).value()).isEqualTo(10);
+    }
+
+    @Test
+    void what_a_dead_writer_has_stored_and_not_sent_counts_once_however_long_the_store_fails() {
+        cluster.node(0).store.counter(COUNTER).add(10);
+        assertThat(isFlushed(0)).isTrue();
+        cluster.isolate(0);
+        cluster.node(0).store.counter(COUNTER).add(1);
+        assertThat(isFlushed(0)).isTrue();
+
+        cluster.log.failures = 1;
+        cluster.crash(0);
+        cluster.node(2).store.delete(COUNTER);
+        cluster.runFor(20 * SECOND);
+        cluster.log.failures = 0;
+        cluster.runFor(20 * SECOND);
+
+        assertThat(cluster.node(2).store.counter(COUNTER).value()).isEqualTo(1);
+    }
+}

@@ -1,0 +1,85 @@
+package dev.muster.crdt.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.crdt.durable.Commit;
+import dev.muster.crdt.durable.LogTask;
+import dev.muster.crdt.durable.StoredState;
+import dev.muster.simulation.VirtualNetwork;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+
+/** The fenced log of a simulated cluster. Each record takes its time, and one whose write fails may be there all the same. */
+final class SimulatedLog {
+    private final VirtualNetwork<?> network;
+    private final Random random;
+    private long holder;
+
+    List<byte[]> records = new ArrayList<>();
+    long writtenBytes;
+    double failures;
+    boolean isFenced = true;
+    /** What becomes of the records when they are read. */
+    UnaryOperator<List<byte[]>> reading = all -> all;
+
+    SimulatedLog(VirtualNetwork<?> network, Random random) {
+        this.network = network;
+        this.random = random;
+    }
+
+    /** Puts a backup in its place, in which nobody holds the fence. */
+    void restore(List<byte[]> backup) {
+        records = new ArrayList<>(backup);
+        holder = 0;
+    }
+
+    LogTask.Handler at(SimulatedCluster.Node node) {
+        return new LogTask.Handler() {
+            @Override
+            public void open() {
+                attempt(
+                        node,
+                        () -> {
+                            holder = node.id.uid();
+                            return true;
+                        },
+                        () -> node.replicator.logOpened(network.nowNanos(), StoredState.of(reading.apply(records))));
+            }
+
+            @Override
+            public void append(Commit commit) {
+                appendFrom(node, commit, 0);
+            }
+        };
+    }
+
+    private void appendFrom(SimulatedCluster.Node node, Commit commit, int number) {
+        if (number < commit.size()) {
+            byte[] record = commit.record(number);
+            assertThat(record.length).isLessThan(512 << 10);
+            writtenBytes += record.length;
+            attempt(
+                    node,
+                    () -> (holder == node.id.uid() || !isFenced) && records.add(record),
+                    () -> appendFrom(node, commit, number + 1));
+            return;
+        }
+        if (commit.isSnapshot()) {
+            records.subList(0, records.size() - commit.size()).clear();
+        }
+        node.replicator.logAppended(commit);
+    }
+
+    private void attempt(SimulatedCluster.Node node, BooleanSupplier work, Runnable then) {
+        network.after(node.id.address(), (1 + random.nextInt(30)) * SimulatedCluster.MILLI, () -> {
+            if (random.nextDouble() >= failures && work.getAsBoolean() && random.nextDouble() >= failures) {
+                then.run();
+            } else {
+                node.replicator.logFailed(network.nowNanos());
+            }
+        });
+    }
+}

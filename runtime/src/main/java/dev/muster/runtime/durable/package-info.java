@@ -1,0 +1,5 @@
+/** Keeps durable replicated data in the journal. */
+@NullMarked
+package dev.muster.runtime.durable;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,118 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.crdt.Element;
+import dev.muster.crdt.Level;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Replicated data in the journal of real nodes. */
+class DurableKeysTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    @TempDir
+    private Path folder;
+
+    private Node.Builder shop() {
+        return Node.named("shop").data(folder).durableKeys("blocked", "stats/*").joinTimeout(PATIENCE);
+    }
+
+    @Test
+    void durable_keys_are_there_when_the_next_cluster_has_started_and_nothing_else_is() {
+        try (Node first = shop().start();
+                Node second = shop().seeds(first.self().node().address()).start()) {
+            for (Node node : List.of(first, second)) {
+                node.counters().get("stats/clicks").add(21);
+                node.maps()
+                        .get("stats/shop")
+                        .registers()
+                        .get("name", Element.strings())
+                        .set("Corner");
+                node.boundedCounters().get("stats/stock").add(5);
+                node.counters().get("passing").add(1);
+                node.presence("stats/room").join("ann", Map.of());
+                assertThat(node.flush(Level.STORED, PATIENCE)).succeedsWithin(PATIENCE);
+            }
+        }
+
+        try (Node next = shop().start()) {
+            assertThat(next.counters().get("stats/clicks").value()).isEqualTo(42);
+            assertThat(next.maps()
+                            .get("stats/shop")
+                            .registers()
+                            .get("name", Element.strings())
+                            .value())
+                    .contains("Corner");
+            assertThat(next.boundedCounters().get("stats/stock").value()).isEqualTo(10);
+            assertThat(next.counters().get("passing").value()).isZero();
+            assertThat(next.presence("stats/room").list()).isEmpty();
+            assertThatThrownBy(() -> next.counters().get("stats/clicks").read(Level.STORED, PATIENCE))
+                    .hasMessageContaining("for flush only");
+        }
+    }
+
+    @Test
+    void a_writer_that_has_lost_its_fence_takes_it_again() throws SQLException {
+        try (Node node = shop().start()) {
+            assertThat(node.flush(Level.STORED, PATIENCE)).succeedsWithin(PATIENCE);
+            assertThat(update("UPDATE entity SET epoch = epoch + 1 WHERE persistence_id = 'muster:durable-keys:shop'"))
+                    .isEqualTo(1);
+
+            LongStream.range(0, 20_000).forEach(node.sets().get("blocked", Element.longs())::add);
+            assertThat(node.flush(Level.STORED, PATIENCE)).succeedsWithin(PATIENCE);
+        }
+
+        try (Node next = shop().start()) {
+            assertThat(next.sets().get("blocked", Element.longs()).size()).isEqualTo(20_000);
+        }
+    }
+
+    @Test
+    void a_log_that_cannot_be_read_stops_the_start_and_stays_as_it_is() throws SQLException {
+        try (Node node = shop().start()) {
+            assertThat(node.flush(Level.STORED, PATIENCE)).succeedsWithin(PATIENCE);
+        }
+        update("UPDATE event SET payload = x'02' WHERE payload IS NOT NULL");
+
+        assertThatThrownBy(shop()::start)
+                .isInstanceOf(StartFailure.class)
+                .hasMessageStartingWith("durable keys cannot be read: their log is damaged, or of a later release");
+
+        assertThat(update("DELETE FROM event WHERE payload = x'02'")).isPositive();
+    }
+
+    @Test
+    void a_node_without_durable_keys_does_not_pretend_to_store() {
+        try (Node node = Node.named("shop").data(folder).start()) {
+            assertThatThrownBy(() -> node.flush(Level.STORED, PATIENCE)).hasMessageContaining("muster.durable-keys");
+        }
+    }
+
+    @Test
+    void what_is_no_prefix_stops_the_start() {
+        for (String wrong : List.of("", "a*b", "x".repeat(129))) {
+            assertThatThrownBy(shop().durableKeys(wrong)::start)
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageStartingWith("muster.durable-keys must have beginnings of keys");
+        }
+    }
+
+    private int update(String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(
+                        "jdbc:sqlite:" + folder.resolve("journal.db") + "?busy_timeout=120000");
+                Statement statement = connection.createStatement()) {
+            return statement.executeUpdate(sql);
+        }
+    }
+}
