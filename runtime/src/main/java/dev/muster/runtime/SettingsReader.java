@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
+import com.typesafe.config.ConfigValueType;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ledger.RetentionReader;
@@ -53,7 +54,19 @@ final class SettingsReader {
 
     /** A reader of the keys of all modules on the class path. */
     public static SettingsReader ofClassPath() {
-        return new SettingsReader(ConfigFactory.defaultReference());
+        Config reference = ConfigFactory.defaultReference();
+        // That has the system properties on top, in which a list is a text. Only its default tells that it is a list.
+        if (ConfigFactory.systemProperties().hasPath(ROOT)) {
+            Config defaults = ConfigFactory.defaultReferenceUnresolved()
+                    .withFallback(reference)
+                    .resolve();
+            for (var setting : leaves(defaults).entrySet()) {
+                if (setting.getValue().valueType() == ConfigValueType.LIST) {
+                    reference = reference.withValue(setting.getKey(), setting.getValue());
+                }
+            }
+        }
+        return new SettingsReader(reference);
     }
 
     /**
