@@ -7,6 +7,7 @@ import dev.muster.benchmarks.delivery.Delivery;
 import dev.muster.benchmarks.failover.Failover;
 import dev.muster.benchmarks.growth.Growth;
 import dev.muster.benchmarks.handoff.HandOff;
+import dev.muster.benchmarks.hot.Hot;
 import dev.muster.benchmarks.journal.Journals;
 import dev.muster.benchmarks.local.Local;
 import dev.muster.benchmarks.locks.Locking;
@@ -50,6 +51,7 @@ public final class Bench {
             new Case("startup", "from the start of processes to a cluster in which an entity answers", StartUp::run),
             new Case("crdt", "replicated data beside Pekko Distributed Data", Crdt::run),
             new Case("growth", "what ten times the elements cost in a replicated value", Growth::run),
+            new Case("hot", "one value that all clients add to: a counter beside an entity", Hot::run),
             new Case("store", "events in SQLite, and recovery", Store::run),
             new Case("delivery", "what it costs that money moves once", Delivery::run),
             new Case("locks", "locks beside those of etcd, and after a holder is killed", Locking::run),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.Notification;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.replication.Handles;
 import java.time.Duration;
@@ -178,5 +179,16 @@ class StoreValuesTest {
         assertThat(daily).containsExactly(0L);
         assertThatThrownBy(() -> counter.subscribe(Duration.ofSeconds(-1), daily::add))
                 .hasMessageStartingWith("interval must be positive");
+    }
+
+    @Test
+    void a_flush_ends_although_a_counter_is_added_to_during_each_of_its_writes() {
+        CounterHandle counter = values.maps().get("map").counters().get("hot");
+        store.slot(new Key("map", Key.Type.MAP))
+                .watch(new Notification(Runnable::run, () -> counter.add(counter.value() < 1000 ? 1 : 0)));
+
+        store.flush(shard -> {});
+
+        assertThat(counter.value()).isEqualTo(2);
     }
 }

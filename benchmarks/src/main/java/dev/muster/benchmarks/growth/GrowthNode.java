@@ -7,8 +7,10 @@ import dev.muster.crdt.MapHandle;
 import dev.muster.crdt.SetHandle;
 import dev.muster.runtime.Node;
 import java.lang.management.ManagementFactory;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -17,8 +19,8 @@ import java.util.stream.IntStream;
  * small ones, and tells the time for one.
  */
 public final class GrowthNode {
-    static final List<String> OPERATIONS =
-            List.of("set.values", "set.delete", "removeWins.size", "map.remove", "map.fields", "map.delete");
+    static final List<String> OPERATIONS = List.of(
+            "set.values", "set.delete", "removeWins.size", "map.remove", "map.fields", "map.delete", "TreeSet.copy");
 
     private final Node node = Node.named("bench").start();
     private final SplittableRandom random = new SplittableRandom(1);
@@ -58,6 +60,12 @@ public final class GrowthNode {
         time("map.fields", maps, map -> require(size, map.fields().size()));
         time("map.delete", maps, MapHandle::delete);
         maps.forEach(map -> require(0, map.fields().size()));
+
+        // A yardstick for what the caches of the processor make of linear work.
+        List<TreeSet<Long>> plain = maps.stream()
+                .map(map -> new TreeSet<>(random.longs(size).boxed().toList()))
+                .toList();
+        time("TreeSet.copy", plain, set -> require(size, new LinkedHashSet<>(set).size()));
         return found;
     }
 

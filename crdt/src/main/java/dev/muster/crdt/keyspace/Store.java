@@ -186,7 +186,9 @@ public final class Store implements Keyspace {
     /** Returns when all that was counted before the call is in the shards, whoever puts it there. */
     private void writeCounted() {
         synchronized (dirtyCounters) {
-            for (CounterSlot slot = dirtyCounters.poll(); slot != null; slot = dirtyCounters.poll()) {
+            // Not until the queue is empty: a hot counter is back in it before its write has ended.
+            for (int left = dirtyCounters.size(); left > 0; left--) {
+                CounterSlot slot = dirtyCounters.remove();
                 write(slot.shard(), slot::drained);
             }
         }
