@@ -2,8 +2,10 @@ package dev.muster.crdt;
 
 import dev.muster.crdt.durable.DurableLog;
 import dev.muster.crdt.durable.Prefixes;
+import dev.muster.crdt.replication.Abilities;
 import dev.muster.membership.Membership;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -50,7 +52,10 @@ public final class Crdts implements Values, AutoCloseable {
      * @throws IllegalArgumentException if they are no such prefixes
      */
     public static List<String> roles(List<String> durableKeys) {
-        return Prefixes.parse("muster.durable-keys", durableKeys).roles();
+        List<String> roles = new ArrayList<>(
+                Prefixes.parse("muster.durable-keys", durableKeys).roles());
+        roles.add(Abilities.RELAYS);
+        return List.copyOf(roles);
     }
 
     /**
@@ -128,7 +133,8 @@ public final class Crdts implements Values, AutoCloseable {
 
     /**
      * Ends when this node has all the data that enough members have, as it does some time after it has joined; fails with {@link
-     * LevelNotReached} if that takes too long, and at once if there are not as many.
+     * LevelNotReached} if that takes too long, and at once if there are not as many. Where more than 32 members pass changes on
+     * for each other, those from which this node gets them stand for all.
      *
      * @param timeout positive
      */

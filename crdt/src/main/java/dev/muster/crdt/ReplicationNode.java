@@ -9,6 +9,7 @@ import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
 import dev.muster.crdt.presence.Topics;
+import dev.muster.crdt.replication.MemberRoles;
 import dev.muster.crdt.replication.ReplicatorActor;
 import dev.muster.crdt.replication.Tallies;
 import dev.muster.membership.Membership;
@@ -77,7 +78,7 @@ final class ReplicationNode {
         this.values = new StoreValues(store, watching, null);
         this.topics = new Topics(self, store, watching, settings.hideAfter(), System::nanoTime);
         this.tallies = new Tallies();
-        var surroundings = new ReplicatorActor.Surroundings(topics, () -> rolesIn(cluster), log);
+        var surroundings = new ReplicatorActor.Surroundings(topics, new MemberRoles(() -> rolesIn(cluster)), log);
         this.actor = system.systemActorOf(
                 ReplicatorActor.create(self, store, surroundings, tallies, settings, stopped),
                 ReplicatorActor.NAME,

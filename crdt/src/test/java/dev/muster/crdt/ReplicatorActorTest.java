@@ -10,6 +10,7 @@ import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
 import dev.muster.crdt.presence.Topics;
 import dev.muster.crdt.replication.Handles;
+import dev.muster.crdt.replication.MemberRoles;
 import dev.muster.crdt.replication.ReplicatorActor;
 import dev.muster.crdt.replication.Tallies;
 import dev.muster.membership.MembershipEvent;
@@ -57,7 +58,7 @@ class ReplicatorActorTest {
                             ReplicatorActor.create(
                                     id,
                                     store,
-                                    new ReplicatorActor.Surroundings(topics, Map::of, null),
+                                    new ReplicatorActor.Surroundings(topics, new MemberRoles(Map::of), null),
                                     new Tallies(),
                                     CrdtSettings.lan(),
                                     stopped),

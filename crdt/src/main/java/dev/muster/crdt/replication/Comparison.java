@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Message}. A difference that is gone at the second look was a write under way. What is missing is asked of one neighbour at a
  * time, so a new node gets everything once, not once from everybody.
  *
+ * <p>Only peers compare their data. Other members exchange summaries just until they are level about departed replicas.
+ *
  * <p>Not thread safe: the replicator owns it.
  */
 final class Comparison {
@@ -57,8 +59,13 @@ final class Comparison {
                 neighbour.calm = 0;
             }
             postpone(nowNanos, neighbour);
-            long salt = random.nextInt(SALTS);
-            sends.add(new Send(neighbour.node, new Message.Summary(salt, hash(salt), departed, isLevel)));
+            if (neighbour.isPeer) {
+                long salt = random.nextInt(SALTS);
+                sends.add(new Send(neighbour.node, new Message.Summary(salt, hash(salt), departed, isLevel)));
+            } else if (!isLevel || neighbour.awaitsSummary) {
+                neighbour.awaitsSummary = false;
+                sends.add(new Send(neighbour.node, new Message.Summary(0, 0, departed, isLevel)));
+            }
         }
     }
 
@@ -102,7 +109,12 @@ final class Comparison {
 
     private void summary(long nowNanos, Neighbour from, Message.Summary summary, List<Send> sends) {
         from.saysOfDeparted(summary.departed());
-        if (hash(summary.salt()) == summary.hash()) {
+        if (!from.isPeer) {
+            if (!summary.isLevel() && summary.departed() == garbageCollection.departed()) {
+                from.awaitsSummary = true;
+                from.summaryAtNanos = nowNanos;
+            }
+        } else if (hash(summary.salt()) == summary.hash()) {
             for (int number = 0; number < Key.SHARDS; number++) {
                 from.says(number, keyspace.shard(number).context());
             }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,9 @@ final class GarbageCollection {
     /** About what one replacement takes in memory. */
     private static final int REPLACEMENT_BYTES = 256;
 
+    /** For at least so many intervals a replacement is kept for members that are no peers, and so acknowledge nothing. */
+    private static final int KEPT_INTERVALS = 10;
+
     private final NodeId self;
     private final Keyspace keyspace;
     private final long intervalNanos;
@@ -55,6 +59,13 @@ final class GarbageCollection {
     /** Counters to which this node has written more than a total. */
     private final SortedSet<Key> unsettled = new TreeSet<>();
 
+    /** By shard: what was here when the last such time began, and when the one before did. */
+    private List<CausalContext> recent = Collections.nCopies(Key.SHARDS, CausalContext.EMPTY);
+
+    private List<CausalContext> old = recent;
+    private long recentSinceNanos;
+
+    private long membersHash;
     private boolean isFirst = true;
     private long nextNanos;
     /** Whether this node has heard who the members are; when that was long enough ago to believe that these are all. */
@@ -78,6 +89,7 @@ final class GarbageCollection {
 
     void members(long nowNanos, SortedSet<NodeId> neighbours) {
         nextNanos = nowNanos;
+        recentSinceNanos = isMember ? recentSinceNanos : nowNanos;
         isMember = true;
         steadyAtNanos = nowNanos + intervalNanos;
         isClosed = false;
@@ -85,6 +97,7 @@ final class GarbageCollection {
         members.clear();
         members.add(self.uid());
         neighbours.forEach(node -> members.add(node.uid()));
+        membersHash = members.stream().reduce(0L, Fingerprint::of);
         isFirst = neighbours.isEmpty() || self.compareTo(neighbours.first()) < 0;
     }
 
@@ -102,7 +115,7 @@ final class GarbageCollection {
         SortedSet<Integer> written = new TreeSet<>();
         if (nowNanos - nextNanos >= 0) {
             nextNanos = nowNanos + intervalNanos;
-            forget(neighbours);
+            forget(nowNanos, neighbours);
             long mine = departed();
             boolean areLevel = !isHeld && areLevel(neighbours);
             isClosed = areLevel && isSteady(nowNanos);
@@ -155,13 +168,13 @@ final class GarbageCollection {
 
     /** See {@link Message.Summary}. */
     long departed() {
-        long membersHash = members.stream().reduce(0L, Fingerprint::of);
+
         long sum = membersHash;
         for (int number = 0; number < Key.SHARDS; number++) {
             Shard shard = keyspace.shard(number);
             if (isOther(shard, hashed[number])) {
                 hashed[number] = shard;
-                departedHashes[number] = departedHash(number, shard, membersHash);
+                departedHashes[number] = departedHash(number, shard);
             }
             sum += departedHashes[number];
         }
@@ -173,7 +186,7 @@ final class GarbageCollection {
         return now != before;
     }
 
-    private long departedHash(int number, Shard shard, long membersHash) {
+    private long departedHash(int number, Shard shard) {
         CausalContext departed = departed(shard);
         if (departed.isEmpty()) {
             return 0;
@@ -187,18 +200,30 @@ final class GarbageCollection {
         return shard.context().without(members);
     }
 
-    private void forget(Collection<Neighbour> neighbours) {
+    private void forget(long nowNanos, Collection<Neighbour> neighbours) {
+        if (nowNanos - recentSinceNanos >= KEPT_INTERVALS * intervalNanos) {
+            recentSinceNanos = nowNanos;
+            old = recent;
+            recent = IntStream.range(0, Key.SHARDS)
+                    .mapToObj(number -> keyspace.shard(number).context())
+                    .toList();
+        }
+        List<Neighbour> peers =
+                neighbours.stream().filter(neighbour -> neighbour.isPeer).toList();
         int kept = 0;
         for (int number = 0; number < Key.SHARDS; number++) {
             Shard shard = keyspace.shard(number);
             if (shard.replacementCount() > 0) {
                 CausalContext common = shard.context();
-                for (Neighbour neighbour : neighbours) {
-                    common = common.intersect(neighbour.seen(number));
+                for (Neighbour peer : peers) {
+                    common = common.intersect(peer.seen(number));
                 }
-                keyspace.forget(number, common);
-                if (kept + keyspace.shard(number).replacementCount() > mostReplacements) {
-                    keyspace.forget(number, shard.context());
+                keyspace.forget(number, peers.size() < neighbours.size() ? common.intersect(old.get(number)) : common);
+                // Beyond the buffer: first what is kept only for those who are no peers, then all.
+                for (CausalContext more : List.of(common, shard.context())) {
+                    if (kept + keyspace.shard(number).replacementCount() > mostReplacements) {
+                        keyspace.forget(number, more);
+                    }
                 }
                 kept += keyspace.shard(number).replacementCount();
             }
@@ -233,6 +258,7 @@ final class GarbageCollection {
     }
 
     private static boolean haveAnswered(Collection<Neighbour> neighbours, int number, CausalContext dots, Shard shard) {
+        neighbours.forEach(neighbour -> neighbour.askUnlessSaid(number, dots));
         return neighbours.stream().allMatch(neighbour -> neighbour.hasAnswered(number, dots, shard.context()));
     }
 

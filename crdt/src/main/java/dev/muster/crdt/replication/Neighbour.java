@@ -1,10 +1,9 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.causal.CausalContext;
-import dev.muster.crdt.causal.Key;
 import dev.muster.membership.NodeId;
-import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,11 +25,13 @@ final class Neighbour {
     final NodeId node;
     final TreeMap<Integer, CausalContext> owed = new TreeMap<>();
 
+    /** Whether changes and comparisons go to it; see {@link Overlay}. */
+    boolean isPeer;
     /** It has seen these; by shard. */
-    private final CausalContext[] seen = new CausalContext[Key.SHARDS];
+    private final Map<Integer, CausalContext> seen = new HashMap<>();
 
-    /** What it last said itself, by shard, since it has known the same of departed replicas as now; null if it has not. */
-    private final @Nullable CausalContext[] said = new CausalContext[Key.SHARDS];
+    /** What it last said itself, by shard, since it has known the same of departed replicas as now. */
+    private final Map<Integer, CausalContext> said = new HashMap<>();
 
     private final LinkedHashMap<Long, Flight> flights = new LinkedHashMap<>();
     private long flightBytes;
@@ -47,6 +48,8 @@ final class Neighbour {
 
     /** When to ask it whether we differ. */
     long summaryAtNanos;
+    /** Whether it is no peer, and waits to hear that we are level. */
+    boolean awaitsSummary;
     /** When to tell it next how we differ. */
     long hashesAtNanos;
     /** How many times in a row we did, without having been equal in between. */
@@ -64,7 +67,6 @@ final class Neighbour {
         this.summaryAtNanos = nowNanos;
         this.hashesAtNanos = nowNanos;
         this.questionsAtNanos = nowNanos;
-        Arrays.fill(seen, CausalContext.EMPTY);
     }
 
     void suspect() {
@@ -75,13 +77,17 @@ final class Neighbour {
     /** The members have changed, and so has what somebody may lack of replicas that are gone. */
     void membersChanged(long nowNanos) {
         departed = null;
-        Arrays.fill(said, null);
+        said.clear();
+        compareSoon(nowNanos);
+    }
+
+    void compareSoon(long nowNanos) {
         calm = 0;
         summaryAtNanos = nowNanos;
     }
 
     void owe(int shard, CausalContext dots) {
-        CausalContext missing = dots.subtract(seen[shard]);
+        CausalContext missing = dots.subtract(seen(shard));
         if (!missing.isEmpty()) {
             owed.merge(shard, missing, CausalContext::union);
         }
@@ -89,14 +95,14 @@ final class Neighbour {
 
     /** It has all of these, beside what it had. */
     void hasSeen(int shard, CausalContext dots) {
-        seen[shard] = seen[shard].union(dots);
+        seen.merge(shard, dots, CausalContext::union);
         noLongerOwe(shard, dots);
     }
 
     /** It said itself what it has: we may have thought it had more. */
     void says(int shard, CausalContext context) {
-        seen[shard] = context;
-        said[shard] = context;
+        seen.put(shard, context);
+        said.put(shard, context);
         noLongerOwe(shard, context);
     }
 
@@ -104,7 +110,7 @@ final class Neighbour {
     void saysOfDeparted(long hash) {
         if (!isLevel(hash)) {
             departed = hash;
-            Arrays.fill(said, null);
+            said.clear();
         }
     }
 
@@ -118,12 +124,20 @@ final class Neighbour {
      * these, and what it wrote before is here.
      */
     boolean hasAnswered(int shard, CausalContext dots, CausalContext here) {
-        CausalContext last = said[shard];
+        CausalContext last = said.get(shard);
         return last != null && dots.leq(last) && last.leq(here);
     }
 
+    /** Has it asked about a shard unless it has said that it has these dots, or will as a peer. */
+    void askUnlessSaid(int shard, CausalContext dots) {
+        CausalContext last = said.get(shard);
+        if (!isPeer && (last == null || !dots.leq(last))) {
+            questions.set(shard);
+        }
+    }
+
     CausalContext seen(int shard) {
-        return seen[shard];
+        return seen.getOrDefault(shard, CausalContext.EMPTY);
     }
 
     void noLongerOwe(int shard, CausalContext dots) {

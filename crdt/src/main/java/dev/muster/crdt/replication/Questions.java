@@ -3,6 +3,7 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -18,8 +19,12 @@ final class Questions {
     /** Sends the open questions, to each neighbour at most once in an interval. */
     static void tick(long nowNanos, long intervalNanos, Collection<Neighbour> neighbours, List<Send> sends) {
         int most = sends.size() + MOST_IN_A_TICK;
-        for (Neighbour neighbour : neighbours) {
-            if (sends.size() < most && !neighbour.questions.isEmpty() && nowNanos - neighbour.questionsAtNanos >= 0) {
+        List<Neighbour> due = neighbours.stream()
+                .filter(neighbour -> !neighbour.questions.isEmpty() && nowNanos - neighbour.questionsAtNanos >= 0)
+                .sorted(Comparator.comparingLong(neighbour -> neighbour.questionsAtNanos - nowNanos))
+                .toList();
+        for (Neighbour neighbour : due) {
+            if (sends.size() < most) {
                 neighbour.questionsAtNanos = nowNanos + intervalNanos;
                 neighbour.questions.stream()
                         .forEach(shard -> sends.add(new Send(neighbour.node, new Message.Ask(~shard, shard))));

@@ -15,6 +15,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,10 +27,10 @@ import java.util.random.RandomGenerator;
 /**
  * Keeps the shards of this node equal to those of its neighbours.
  *
- * <p>Each node sends what it wrote to every neighbour, until acknowledged. What is owed to a neighbour is remembered as a set of
- * dots; the data is taken from the shard when it is sent, so what was replaced meanwhile never travels. Nothing is passed on
- * unasked: what came from others (BP in Enes et al. 2019) or was known already (RR) is owed to nobody, and a neighbour that
- * missed something finds out by {@link Comparison}.
+ * <p>Each node sends what it wrote to its peers, until acknowledged. What is owed to one is remembered as a set of
+ * dots; the data is taken from the shard when it is sent, so what was replaced meanwhile never travels. Where not all members
+ * are peers (see {@link Overlay}), a node passes on what it receives, but not back (BP in Enes et al. 2019), nor what it knew
+ * already (RR). A peer that missed something finds out by {@link Comparison}.
  *
  * <p>Not thread safe: an actor owns it.
  */
@@ -54,6 +55,8 @@ public final class Replicator {
     private final Storing storing;
     private final TreeMap<NodeId, Neighbour> neighbours = new TreeMap<>();
 
+    private List<Neighbour> peers = List.of();
+    private SortedMap<NodeId, Abilities> lastMembers = Collections.emptySortedMap();
     /** By shard: the last of our own writes the neighbours have been told of, or are owed. */
     private final long[] announced = new long[Key.SHARDS];
 
@@ -73,6 +76,12 @@ public final class Replicator {
 
     /** The members to keep equal with from now on, and this node for as long as it is one. */
     public void members(long nowNanos, SortedMap<NodeId, Abilities> members) {
+        if (members.equals(lastMembers)) {
+            // One may be reachable again. To become level anew would cost messages to all.
+            peers.forEach(peer -> peer.compareSoon(nowNanos));
+            return;
+        }
+        lastMembers = new TreeMap<>(members);
         Set<NodeId> nodes = members.keySet();
         neighbours.keySet().retainAll(nodes);
         for (NodeId node : nodes) {
@@ -80,6 +89,11 @@ public final class Replicator {
                 neighbours.computeIfAbsent(node, added -> new Neighbour(added, nowNanos));
             }
         }
+        Set<NodeId> chosen = Overlay.peers(self, members);
+        neighbours.values().forEach(neighbour -> neighbour.isPeer = chosen.contains(neighbour.node));
+        peers = neighbours.values().stream()
+                .filter(neighbour -> neighbour.isPeer)
+                .toList();
         garbageCollection.members(nowNanos, neighbours.navigableKeySet());
         neighbours.values().forEach(neighbour -> neighbour.membersChanged(nowNanos));
         storing.members(members);
@@ -90,7 +104,7 @@ public final class Replicator {
         long last = keyspace.shard(number).context().last(self.uid());
         if (last > announced[number]) {
             CausalContext written = CausalContext.of(self.uid(), announced[number] + 1, last);
-            neighbours.values().forEach(neighbour -> neighbour.owe(number, written));
+            peers.forEach(peer -> peer.owe(number, written));
             garbageCollection.written(number, written);
             announced[number] = last;
         }
@@ -100,7 +114,7 @@ public final class Replicator {
     public List<Send> tick(long nowNanos) {
         List<Send> sends = new ArrayList<>();
         storing.tick(nowNanos, sends).forEach((number, restored) -> {
-            neighbours.values().forEach(neighbour -> neighbour.owe(number, restored));
+            peers.forEach(peer -> peer.owe(number, restored));
             written(number);
         });
         garbageCollection
@@ -154,7 +168,7 @@ public final class Replicator {
         for (long last : announced) {
             written.add(last == 0 ? CausalContext.EMPTY : CausalContext.of(self.uid(), 1, last));
         }
-        requests.flush(number, level, nowNanos + timeout.toNanos(), written);
+        requests.flush(nowNanos, number, level, nowNanos + timeout.toNanos(), written);
     }
 
     /** Asks to be told in {@link #ended} when this node has all that enough members have seen of a shard. */
@@ -249,8 +263,14 @@ public final class Replicator {
 
     private void deltas(long nowNanos, Neighbour from, Message.Deltas deltas, List<Send> sends) {
         for (Message.Part part : deltas.parts()) {
+            CausalContext before = keyspace.shard(part.shard()).context();
+            CausalContext dots = part.delta().context();
             keyspace.join(part.shard(), part.delta());
-            from.hasSeen(part.shard(), part.delta().context());
+            from.hasSeen(part.shard(), dots);
+            if (peers.size() < neighbours.size()) {
+                CausalContext news = dots.subtract(before);
+                peers.forEach(peer -> peer.owe(part.shard(), news));
+            }
             comparison.received(nowNanos, from, part.shard());
         }
         sends.add(new Send(from.node, new Message.Ack(deltas.number())));

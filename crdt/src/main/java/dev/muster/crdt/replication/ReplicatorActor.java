@@ -17,10 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -28,7 +25,6 @@ import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.Identify;
@@ -74,23 +70,20 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private final Replicator replicator;
     private final Map<NodeId, ActorRef<Command>> peers = new HashMap<>();
     private final Map<Long, NodeId> members = new HashMap<>();
-    private final SortedMap<NodeId, Abilities> abilities = new TreeMap<>();
+
     private final Promises promises = new Promises();
     private final Surroundings surroundings;
-    /** Whether a member's roles were not known when last looked at. */
-    private boolean lacksRoles;
 
     private Roster roster = Roster.EMPTY;
 
     /**
      * What the actor has of its node beside the data.
      *
-     * @param roles of the members as Pekko knows them now, which may lag behind the events
      * @param log null if this node has no durable keys
      */
     public record Surroundings(
             MembershipFollower presence,
-            Supplier<Map<NodeId, Set<String>>> roles,
+            MemberRoles roles,
             @Nullable LogAccess log) {}
 
     /** What the actor understands. */
@@ -232,11 +225,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> flush() {
-        if (lacksRoles) {
-            Map<NodeId, Set<String>> roles = surroundings.roles.get();
-            if (roles.keySet().containsAll(roster.present())) {
-                tellMembers(roles);
-            }
+        if (surroundings.roles.haveArrived(roster.present())) {
+            replicator.members(System.nanoTime(), surroundings.roles.of(roster.present()));
         }
         surroundings.presence.tick(System.nanoTime());
         store.flush(replicator::written);
@@ -334,22 +324,12 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private Behavior<Command> membersChanged(MembershipEvent event) {
         roster = roster.after(event);
-        tellMembers(surroundings.roles.get());
+        replicator.members(System.nanoTime(), surroundings.roles.of(roster.present()));
         peers.keySet().retainAll(roster.present());
         members.clear();
         roster.present().forEach(node -> members.put(node.uid(), node));
         surroundings.presence.changed(System.nanoTime(), event);
         return this;
-    }
-
-    private void tellMembers(Map<NodeId, Set<String>> roles) {
-        abilities.keySet().retainAll(roster.present());
-        for (NodeId node : roster.present()) {
-            Set<String> own = roles.get(node);
-            abilities.put(node, own == null ? abilities.getOrDefault(node, Abilities.PRESUMED) : Abilities.of(own));
-        }
-        lacksRoles = !roles.keySet().containsAll(roster.present());
-        replicator.members(System.nanoTime(), abilities);
     }
 
     private Behavior<Command> malformed(Malformed frame) {

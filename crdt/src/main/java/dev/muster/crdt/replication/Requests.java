@@ -67,9 +67,21 @@ final class Requests {
         /** By shard: what this node had written. */
         private final List<CausalContext> written;
 
-        Flush(long number, long deadlineNanos, Level level, List<CausalContext> written) {
+        private long askAtNanos;
+
+        Flush(long askAtNanos, long number, long deadlineNanos, Level level, List<CausalContext> written) {
             super(number, deadlineNanos, level);
+            this.askAtNanos = askAtNanos;
             this.written = written;
+        }
+
+        /** Members that are no peers get the writes from others, and acknowledge nothing to this node. */
+        void ask(Neighbour neighbour) {
+            for (int shard = 0; !neighbour.isPeer && shard < written.size(); shard++) {
+                if (!written.get(shard).leq(neighbour.seen(shard))) {
+                    neighbour.questions.set(shard);
+                }
+            }
         }
 
         @Override
@@ -120,6 +132,15 @@ final class Requests {
             super(number, deadlineNanos, level);
         }
 
+        /** All peers together stand for the other members, whose data comes through them. */
+        @Override
+        Outcome now(Collection<Neighbour> neighbours) {
+            Outcome counted = super.now(neighbours);
+            boolean hasAll = !counted.isHopeless()
+                    && neighbours.stream().filter(neighbour -> neighbour.isPeer).allMatch(this::hasTakenPart);
+            return hasAll ? new Outcome(number, counted.needed(), counted.needed(), false) : counted;
+        }
+
         /** Neighbours say what they have whenever they are compared with. */
         @Override
         boolean hasTakenPart(Neighbour neighbour) {
@@ -137,8 +158,8 @@ final class Requests {
         waiting.put(number, new CatchUp(number, deadlineNanos, level));
     }
 
-    void flush(long number, Level level, long deadlineNanos, List<CausalContext> written) {
-        waiting.put(number, new Flush(number, deadlineNanos, level, written));
+    void flush(long nowNanos, long number, Level level, long deadlineNanos, List<CausalContext> written) {
+        waiting.put(number, new Flush(nowNanos + retransmitNanos / 2, number, deadlineNanos, level, written));
     }
 
     void read(long nowNanos, long number, Level level, long deadlineNanos, int shard) {
@@ -152,6 +173,9 @@ final class Requests {
                     && !hasEnded(nowNanos, read.now(neighbours), read)) {
                 read.askAtNanos = nowNanos + retransmitNanos;
                 read.ask(neighbours, sends);
+            } else if (request instanceof Flush flush && nowNanos - flush.askAtNanos >= 0) {
+                flush.askAtNanos = nowNanos + retransmitNanos;
+                neighbours.forEach(flush::ask);
             }
         }
     }

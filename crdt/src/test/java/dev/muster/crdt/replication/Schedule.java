@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /**
  * Random writes of every type under random faults, the same for the same seed. At every moment each node must show what the
@@ -27,24 +28,34 @@ final class Schedule {
     /** The last one is in a map. */
     private static final List<String> NAMES = List.of("a", "b", "c" + Key.DIVIDER + "field");
 
-    private static final int FIRST_NODES = 3;
-
     private final int seed;
+    private final int firstNodes;
     private final Random random;
     private final SimulatedCluster cluster;
     private final Map<String, OperationLog> logs = new HashMap<>();
     private final Map<String, CausalContext> checked = new HashMap<>();
+    private long events;
 
     Schedule(int seed) {
+        this(seed, 3);
+    }
+
+    Schedule(int seed, int firstNodes) {
+        this.firstNodes = firstNodes;
         this.seed = seed;
         this.random = new Random(seed);
-        this.cluster = new SimulatedCluster(seed, CrdtSettings.lan(), FIRST_NODES);
-        NAMES.forEach(name -> logs.put(name, new OperationLog(name, replica -> replica <= FIRST_NODES)));
+        this.cluster = new SimulatedCluster(seed, CrdtSettings.lan(), firstNodes);
+        NAMES.forEach(name -> logs.put(name, new OperationLog(name, replica -> replica <= firstNodes)));
         cluster.faults(LinkFaults.quiet()
                 .withLoss(random.nextDouble() * 0.4)
                 .withDuplication(0.2)
                 .withDelay(Delay.between(1000, (1 + random.nextInt(300)) * MILLI)));
-        cluster.network().afterEach(this::check);
+        int every = firstNodes > Overlay.MOST_DIRECT ? firstNodes : 1;
+        cluster.network().afterEach(() -> {
+            if (events++ % every == 0) {
+                check();
+            }
+        });
     }
 
     SimulatedCluster cluster() {
@@ -62,7 +73,8 @@ final class Schedule {
 
     /** Writes while nodes crash, come back as others, and join. */
     void writeThroughCrashesAndJoins() {
-        List<Integer> up = new ArrayList<>(List.of(0, 1, 2));
+        List<Integer> up =
+                new ArrayList<>(IntStream.range(0, firstNodes).boxed().toList());
         for (int round = 0; round < 5; round++) {
             write(12);
             Integer number = random.nextInt(5);
@@ -109,7 +121,7 @@ final class Schedule {
         for (SimulatedCluster.Node node : cluster.all()) {
             for (String name : NAMES) {
                 Shard now = node.store.shard(shardOf(name));
-                if (node.id.uid() <= FIRST_NODES && !now.context().equals(checked.put(node.id + name, now.context()))) {
+                if (node.id.uid() <= firstNodes && !now.context().equals(checked.put(node.id + name, now.context()))) {
                     assertThat(logs.get(name).shown(now))
                             .as(() -> "seed " + seed + ", " + name + " at " + node.id + ": "
                                     + logs.get(name).told(now))

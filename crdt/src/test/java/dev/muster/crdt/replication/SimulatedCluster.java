@@ -16,9 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Several nodes, all of them but the actor, over a virtual network that carries the real frames. */
 public final class SimulatedCluster {
@@ -49,6 +52,7 @@ public final class SimulatedCluster {
     Abilities abilities = Abilities.of(Crdts.roles(List.of()));
 
     final SimulatedLog log;
+    private final Map<Long, NodeId> ids = new HashMap<>();
     private final Map<NodeId, Abilities> abilitiesOf = new HashMap<>();
 
     long sentBytes;
@@ -77,9 +81,28 @@ public final class SimulatedCluster {
         nodes.values().forEach(other -> node.hears(new MembershipEvent.Up(other.id)));
         nodes.put(node.id.address(), node);
         nodes.values().forEach(other -> other.hears(new MembershipEvent.Up(node.id)));
+        run(node);
+        return node;
+    }
+
+    /** Many first nodes, which hear of each other all at once and show no presence. */
+    void startTogether(int count) {
+        SortedSet<NodeId> all = new TreeSet<>();
+        for (int number = 0; number < count; number++) {
+            Node node = new Node(new NodeId("host", 1000 + number, ++lastUid));
+            nodes.put(node.id.address(), node);
+            all.add(node.id);
+        }
+        for (Node node : nodes.values()) {
+            node.roster = new Roster(all, Set.of());
+            node.hears(new MembershipEvent.Up(node.id));
+            run(node);
+        }
+    }
+
+    private void run(Node node) {
         network.start(node.id.address(), node::receive);
         network.every(node.id.address(), settings.flushInterval().toNanos(), node::tick);
-        return node;
     }
 
     /** Ends a node without a word; the others hear of it one after another. */
@@ -95,7 +118,7 @@ public final class SimulatedCluster {
         long delay = SECOND;
         for (Node other : nodes.values()) {
             network.after(other.id.address(), delay, () -> other.hears(new MembershipEvent.Removed(dead.id)));
-            delay += 30 * MILLI;
+            delay += Math.min(30 * MILLI, SECOND / nodes.size());
         }
     }
 
@@ -153,10 +176,12 @@ public final class SimulatedCluster {
         public final Store store;
         final Topics topics;
         public final Replicator replicator;
+        long ownSentBytes;
         private Roster roster = Roster.EMPTY;
 
         Node(NodeId id) {
             this.id = id;
+            ids.put(id.uid(), id);
             abilitiesOf.put(id, abilities);
             this.store = new Store(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
             this.topics =
@@ -187,17 +212,21 @@ public final class SimulatedCluster {
 
         private void receive(String from, byte[] frame) {
             Envelope envelope = Frames.decoded(frame);
-            roster.present().stream()
-                    .filter(node -> node.uid() == envelope.from() && envelope.to() == id.uid())
-                    .forEach(node -> replicator
-                            .receive(network.nowNanos(), node, receiving.tampered(this, envelope.message()))
-                            .forEach(this::send));
+            if (envelope.to() == id.uid()) {
+                replicator
+                        .receive(
+                                network.nowNanos(),
+                                ids.get(envelope.from()),
+                                receiving.tampered(this, envelope.message()))
+                        .forEach(this::send);
+            }
         }
 
         private void send(Send send) {
             byte[] frame =
                     Frames.encoded(new Envelope(id.uid(), send.to().uid(), sending.tampered(this, send.message())));
             sentFrames++;
+            ownSentBytes += frame.length;
             sentBytes += frame.length;
             if (frame.length > Frames.FRAME_BYTES) {
                 throw new AssertionError("a frame must fit, had " + frame.length + " bytes");

@@ -1,0 +1,190 @@
+package dev.muster.crdt.replication;
+
+import static dev.muster.crdt.replication.DurableSchedule.COUNTER;
+import static dev.muster.crdt.replication.DurableSchedule.SET;
+import static dev.muster.crdt.replication.SimulatedCluster.MILLI;
+import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.crdt.AWSet;
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Crdts;
+import dev.muster.crdt.Level;
+import dev.muster.crdt.keyspace.Store;
+import dev.muster.faults.Delay;
+import dev.muster.faults.LinkFaults;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Clusters so large that members pass changes on for each other, in simulation. */
+class RelayTest {
+    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 2);
+    private static final int NODES = Overlay.MOST_DIRECT + 4;
+    private static final int CHANGE_BYTES = 4096;
+    private static final int CHANGES = 10;
+    private static final LinkFaults LOSSY =
+            LinkFaults.quiet().withLoss(0.05).withDelay(Delay.between(MILLI / 5, 2 * MILLI));
+
+    private final SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 0);
+
+    /**
+     * What changes of one node cost.
+     *
+     * @param copies all bytes that the busiest node sent, over those of the changes
+     * @param millis the longest until one was everywhere
+     * @param idleBytes what the busiest node sent in a second before
+     */
+    private record Cost(double copies, long millis, long idleBytes) {}
+
+    @Test
+    void no_node_of_a_hundred_sends_more_than_twelve_times_the_change() {
+        requireConstantCost(100);
+    }
+
+    @Test
+    @Tag("chaos")
+    void no_node_of_a_thousand_sends_more_than_twelve_times_the_change() {
+        requireConstantCost(1000);
+    }
+
+    @SuppressWarnings("SystemOut") // the figures of docs/scale.md
+    private void requireConstantCost(int nodes) {
+        start(nodes);
+
+        Cost cost = cost();
+
+        System.out.println(nodes + " nodes: " + cost);
+        assertThat(cost.copies).isLessThan(12);
+        assertThat(cost.millis).isLessThan(500);
+        assertThat(cost.idleBytes).isLessThan(1000);
+    }
+
+    @Test
+    void beside_a_member_of_an_earlier_release_each_sends_to_all() {
+        start(NODES);
+        cluster.abilities = Abilities.of(List.of());
+        cluster.start(NODES);
+
+        assertThat(cost().copies).isGreaterThan(NODES);
+    }
+
+    @Test
+    void members_that_pass_nothing_on_are_noticed() {
+        start(NODES);
+        cluster.sending = (from, message) ->
+                message instanceof Message.Deltas && from.id.uid() != 1 ? new Message.Ack(0) : message;
+
+        assertThatThrownBy(this::cost).hasMessageContaining("everywhere");
+    }
+
+    @Test
+    void changes_go_around_members_that_have_died_unnoticed() {
+        start(NODES);
+        List<SimulatedCluster.Node> all = cluster.all();
+        all.subList(NODES - 7, NODES).forEach(node -> cluster.network().crash(node.id.address()));
+
+        DurableSchedule.add(all.get(0), SET, 1);
+        cluster.runFor(200 * MILLI);
+
+        assertThat(all.subList(0, NODES - 7))
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == 1);
+    }
+
+    @Test
+    void each_node_shows_what_it_has_seen_while_the_cluster_loses_members_and_shrinks_below_the_size_for_relays() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Schedule schedule = new Schedule(seed, Overlay.MOST_DIRECT + (seed % 2 == 0 ? 2 : 6));
+            schedule.writeThroughAPartition();
+            schedule.writeThroughCrashesAndJoins();
+            schedule.requireThatAllBecomeEqual();
+        }
+    }
+
+    @Test
+    void flushes_and_catching_up_count_members_that_are_no_peers() {
+        start(NODES);
+        SimulatedCluster.Node writer = cluster.node(0);
+        cluster.isolate(1);
+        DurableSchedule.add(writer, SET, 1);
+
+        assertThat(flush(writer, Level.ALL).reached()).isEqualTo(NODES - 1);
+        cluster.network().heal();
+        assertThat(flush(writer, Level.ALL).reached()).isEqualTo(NODES);
+
+        SimulatedCluster.Node joiner = cluster.start(NODES);
+        joiner.replicator.catchUp(cluster.network().nowNanos(), 1, Level.ALL, Duration.ofSeconds(20));
+        assertThat(cluster.end(joiner).reached()).isEqualTo(NODES + 1);
+        assertThat(DurableSchedule.set(joiner, SET).size()).isEqualTo(1);
+    }
+
+    @Test
+    void durable_keys_come_back_and_nothing_is_left_of_departed_members_or_of_a_deleted_counter() {
+        cluster.abilities = Abilities.of(Crdts.roles(List.of("*")));
+        start(NODES);
+        cluster.all().forEach(node -> node.store.counter(COUNTER).add(1));
+        assertThat(cluster.all()).allMatch(node -> flush(node, Level.STORED).reached() == 1);
+
+        IntStream.range(0, NODES).forEach(cluster::crash);
+        start(NODES);
+        cluster.runFor(10 * SECOND);
+        assertThat(cluster.all())
+                .allMatch(node -> node.store.counter(COUNTER).value() == NODES)
+                .allMatch(node -> node.store.shard(COUNTER.shard()).size() == 1);
+
+        cluster.node(7).store.delete(COUNTER);
+        cluster.runFor(60 * SECOND);
+        assertThat(cluster.all())
+                .map(node -> node.store.shard(COUNTER.shard()))
+                .allMatch(shard -> shard.size() == 0 && shard.replacementCount() == 0);
+    }
+
+    private void start(int nodes) {
+        cluster.faults(LOSSY);
+        cluster.startTogether(nodes);
+        cluster.runFor(4 * SECOND);
+    }
+
+    private Outcome flush(SimulatedCluster.Node node, Level level) {
+        long nowNanos = cluster.network().nowNanos();
+        node.store.flush(node.replicator::written);
+        node.replicator.flush(nowNanos, nowNanos, level, Duration.ofSeconds(5));
+        return cluster.end(node);
+    }
+
+    private Cost cost() {
+        long idleBytes = busiest(() -> cluster.runFor(SECOND));
+        List<Long> millis = new ArrayList<>();
+        long bytes = busiest(() -> {
+            IntStream.rangeClosed(1, CHANGES).forEach(number -> millis.add(spread(number)));
+            cluster.runFor(SECOND); // for what is sent again
+        });
+        return new Cost((double) bytes / (CHANGES * CHANGE_BYTES), Collections.max(millis), idleBytes);
+    }
+
+    private long spread(int number) {
+        Store store = cluster.node(0).store;
+        byte[] element = Arrays.copyOf(DurableSchedule.element(number), CHANGE_BYTES);
+        store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
+        for (long millis = 10; millis < 5000; millis += 10) {
+            cluster.runFor(10 * MILLI);
+            if (cluster.all().stream()
+                    .allMatch(node -> DurableSchedule.set(node, SET).size() == number)) {
+                return millis;
+            }
+        }
+        throw new AssertionError("a change must arrive everywhere");
+    }
+
+    private long busiest(Runnable work) {
+        cluster.all().forEach(node -> node.ownSentBytes = 0);
+        work.run();
+        return cluster.all().stream().mapToLong(node -> node.ownSentBytes).max().orElseThrow();
+    }
+}
