@@ -91,7 +91,7 @@ final class NodeParts {
                         system,
                         membership,
                         replication,
-                        new JournalLog(system, launch.settings().clusterName()))
+                        new JournalLog(system, lease, launch.settings().clusterName()))
                 : Crdts.start(system, membership, replication);
         NodeSettings.Hosting hosting = launch.settings().hosting();
         this.sharding = closing.add(

@@ -1,7 +1,7 @@
 package dev.muster.runtime.durable;
 
 import dev.muster.crdt.durable.DurableLog;
-import java.nio.ByteBuffer;
+import dev.muster.membership.NodeLease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +25,7 @@ import scala.Option;
 public final class JournalLog implements DurableLog {
     private final ExtendedActorSystem system;
     private final String persistenceId;
+    private final NodeLease lease;
     private long openings;
     private @Nullable ActorRef actor;
     private CompletableFuture<?> call = CompletableFuture.completedFuture(null);
@@ -34,12 +35,14 @@ public final class JournalLog implements DurableLog {
 
     private record Read(CompletableFuture<List<byte[]>> done) implements DeadLetterSuppression {}
 
-    private record Append(ByteBuffer record, CompletableFuture<Void> done) {}
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Append(byte[] record, CompletableFuture<Void> done) {}
 
     private record KeepLast(int records, CompletableFuture<Void> done) {}
 
-    /** That of a cluster, in the journal of an actor system. */
-    public JournalLog(ClassicActorSystemProvider system, String clusterName) {
+    /** That of a cluster, in the journal of an actor system. Only a node with a lease opens it, so never one of a second cluster. */
+    public JournalLog(ClassicActorSystemProvider system, NodeLease lease, String clusterName) {
+        this.lease = lease;
         this.system = (ExtendedActorSystem) system.classicSystem();
         this.persistenceId = "muster:durable-keys:" + clusterName;
     }
@@ -50,10 +53,13 @@ public final class JournalLog implements DurableLog {
         if (actor != null && !stopped.isDone()) {
             system.stop(actor);
         }
-        return stopped.thenCompose(cause -> recover());
+        return stopped.thenCompose(cause -> lease.granted()).thenCompose(granted -> recover());
     }
 
     private synchronized CompletionStage<List<byte[]>> recover() {
+        if (!lease.isValid()) {
+            return CompletableFuture.failedFuture(new IllegalStateException("too few members hear this node"));
+        }
         CompletableFuture<List<byte[]>> recovered = new CompletableFuture<>();
         actor = system.systemActorOf(Props.create(LogActor.class, LogActor::new), "muster-durable-keys-" + ++openings);
         actor.tell(new Read(recovered), ActorRef.noSender());
@@ -64,7 +70,7 @@ public final class JournalLog implements DurableLog {
 
     @Override
     public CompletionStage<Void> append(byte[] record) {
-        return ask(done -> new Append(ByteBuffer.wrap(record), done));
+        return ask(done -> new Append(record, done));
     }
 
     @Override
@@ -107,7 +113,7 @@ public final class JournalLog implements DurableLog {
         public Receive createReceive() {
             return receiveBuilder()
                     .match(Read.class, this::read)
-                    .match(Append.class, append -> persist(append.record.array(), stored -> append.done.complete(null)))
+                    .match(Append.class, append -> persist(append.record, stored -> append.done.complete(null)))
                     .match(KeepLast.class, this::delete)
                     .match(DeleteMessagesSuccess.class, success -> deleted.complete(null))
                     .match(DeleteMessagesFailure.class, refusal -> fail(refusal.cause()))
