@@ -6,6 +6,7 @@ import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.Collection;

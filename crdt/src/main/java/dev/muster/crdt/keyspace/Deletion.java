@@ -19,6 +19,9 @@ import java.util.function.Function;
  */
 @Pure
 public record Deletion(List<DotStore> values) {
+    /** Keys of one name are in the order of their types. */
+    private static final Key.Type FIRST = Key.Type.COUNTER;
+
     /** The writes by which {@code replica} does it, each made for the shard as it is by then. Few values take one. */
     public List<Function<Shard, Delta>> steps(long replica) {
         CausalContext.Builder dots = new CausalContext.Builder();
@@ -55,7 +58,7 @@ public record Deletion(List<DotStore> values) {
     private static Deletion from(Shard shard, String first, String name) {
         String inside = name + Key.DIVIDER;
         List<DotStore> values = new ArrayList<>();
-        shard.forEachKeyFrom(new Key(first, Key.Type.values()[0]), value -> {
+        shard.forEachKeyFrom(new Key(first, FIRST), value -> {
             String found = value.key().name();
             return (found.equals(name) || found.startsWith(inside)) && values.add(value);
         });

@@ -84,6 +84,7 @@ public final class Store implements Keyspace {
         }
 
         /** Returns when all who wait now have had their turn. */
+        @SuppressWarnings("LockNotBeforeTry") // nothing is done while it is held
         void giveWay() {
             lock.lock();
             lock.unlock();

@@ -5,8 +5,10 @@ import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -62,8 +64,11 @@ public record Watching(Executor executor, Replication replication) {
 
     /** The same for all bytes that {@code forEach} visits, in its order. */
     public static <T> Set<T> allDecoded(String key, Element<T> element, Consumer<Consumer<byte[]>> forEach) {
-        Set<T> values = new LinkedHashSet<>();
-        forEach.accept(bytes -> values.add(decoded(key, element, bytes)));
+        // Collected first, so that the table of the set is made once.
+        List<byte[]> all = new ArrayList<>();
+        forEach.accept(all::add);
+        Set<T> values = new LinkedHashSet<>(all.size() / 3 * 4 + 4);
+        all.forEach(bytes -> values.add(decoded(key, element, bytes)));
         return Collections.unmodifiableSet(values);
     }
 

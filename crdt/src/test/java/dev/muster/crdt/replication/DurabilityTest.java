@@ -7,6 +7,7 @@ import static dev.muster.crdt.replication.DurableSchedule.add;
 import static dev.muster.crdt.replication.DurableSchedule.element;
 import static dev.muster.crdt.replication.DurableSchedule.remove;
 import static dev.muster.crdt.replication.DurableSchedule.set;
+import static dev.muster.crdt.replication.SimulatedCluster.MILLI;
 import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,11 +15,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.crdt.AWSet;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
+import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Store;
+import dev.muster.faults.Delay;
+import dev.muster.faults.LinkFaults;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -252,5 +260,49 @@ class DurabilityTest {
         cluster.runFor(20 * SECOND);
 
         assertThat(cluster.node(2).store.counter(COUNTER).value()).isEqualTo(1);
+    }
+
+    /** What the start of a node waits for. */
+    @Test
+    void nodes_that_start_in_any_order_soon_have_what_was_stored() {
+        for (int seed = 0; seed < SEEDS / 6; seed++) {
+            Random random = new Random(seed);
+            SimulatedCluster starting = DurableSchedule.cluster(seed, 0);
+            starting.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, (2 + random.nextInt(500)) * MILLI)));
+            List<Integer> order = new ArrayList<>(List.of(0, 1, 2));
+            for (int round = 0; round < 3; round++) {
+                long stored = 3L * round;
+                Set<String> ended = new TreeSet<>();
+                starting.network()
+                        .afterEach(() -> starting.all()
+                                .forEach(node -> node.replicator
+                                        .ended(starting.network().nowNanos())
+                                        .forEach(end -> {
+                                            assertThat(end.reached())
+                                                    .as("%s at %s", end, node.id)
+                                                    .isEqualTo(end.needed());
+                                            ended.add(node.id + " " + end.number());
+                                            if (ended.containsAll(List.of(node.id + " 1", node.id + " 2"))) {
+                                                assertThat(node.store
+                                                                .counter(COUNTER)
+                                                                .value())
+                                                        .isEqualTo(stored);
+                                            }
+                                        })));
+                Collections.shuffle(order, random);
+                for (int number : order) {
+                    Replicator replicator = starting.start(number).replicator;
+                    replicator.catchUp(starting.network().nowNanos(), 1, SessionToken.NONE, Duration.ofSeconds(20));
+                    replicator.catchUp(starting.network().nowNanos(), 2, Level.MAJORITY, Duration.ofSeconds(20));
+                    starting.runFor(random.nextInt(2000) * MILLI);
+                }
+                while (ended.size() < 6) {
+                    starting.runFor(SECOND);
+                }
+                starting.all().forEach(node -> node.store.counter(COUNTER).add(1));
+                starting.runFor(3 * SECOND);
+                order.forEach(starting::crash);
+            }
+        }
     }
 }
