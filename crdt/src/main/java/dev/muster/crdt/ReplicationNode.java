@@ -148,15 +148,19 @@ final class ReplicationNode {
         }
         CompletionStage<Void> level =
                 request(promise -> new ReplicatorActor.CatchUp(SessionToken.NONE, timeout, promise), timeout);
+        CompletionStage<Void> ended = stopped.thenCompose(
+                done -> CompletableFuture.failedFuture(new IllegalStateException("the replication has stopped")));
         return level.runAfterBoth(catchUp(Level.MAJORITY, timeout), () -> {})
                 .runAfterEither(access.damage(), () -> {})
-                .exceptionally(late -> {
-                    throw new IllegalStateException(
-                            access.fault()
+                .runAfterEither(ended, () -> {})
+                .exceptionally(cause -> {
+                    String reason = stopped.isDone()
+                            ? "this node was downed or stopped before it had the durable keys; start it again"
+                            : access.fault()
                                     .orElse(
                                             "durable keys did not arrive within " + timeout.toSeconds()
-                                                    + " s; see whether all members are reachable, and whether one logs a fault of the store"),
-                            late);
+                                                    + " s; see whether all members are reachable, and whether one logs a fault of the store");
+                    throw new IllegalStateException(reason, cause);
                 });
     }
 

@@ -3,8 +3,14 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.Config;
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
+import dev.muster.membership.Membership;
+import dev.muster.membership.NodeLease;
+import dev.muster.runtime.durable.JournalLog;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -13,7 +19,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,5 +123,28 @@ class DurableKeysTest {
                 Statement statement = connection.createStatement()) {
             return statement.executeUpdate(sql);
         }
+    }
+
+    @Test
+    void a_node_that_stops_while_it_waits_for_durable_keys_does_not_wait_on() {
+        Config config = Launch.of(
+                        Map.of(
+                                "muster.cluster-name",
+                                "shop",
+                                "muster.data",
+                                folder.toString(),
+                                "muster.durable-keys",
+                                "*"),
+                        null,
+                        List.of())
+                .config();
+        ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "muster", config);
+        JournalLog log = new JournalLog(system, NodeLease.of(system), "shop");
+        CompletionStage<Void> restored = Crdts.start(system, Membership.start(system), CrdtSettings.local(), log)
+                .restored(Duration.ofDays(1));
+
+        NodeParts.leave(system, PATIENCE);
+
+        assertThat(restored).failsWithin(PATIENCE).withThrowableThat().withMessageContaining("downed or stopped");
     }
 }
