@@ -83,7 +83,7 @@ class DurableKeysIT {
         cluster.awaitAllUp();
         Map<String, Long> flushed = new ConcurrentHashMap<>();
         for (int round = 0; round < kills; round++) {
-            String prefix = "kept/" + round + "/";
+            String prefix = "kept/" + cluster.seed() + "/" + round + "/";
             for (ClusterNode node : cluster.nodes()) {
                 String key = prefix + node.name();
                 node.run(member -> new Thread(() -> write(member, key)).start());
