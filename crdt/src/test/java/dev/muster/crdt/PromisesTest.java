@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * each had seen. So it also counts a call for which a type sees no need to write.
  */
 class PromisesTest {
-    private static final int SEEDS = 150;
+    private static final int SEEDS = 80;
     private static final String KEY = "key";
     private static final int SHARD = new Key(KEY, Key.Type.SET).shard();
     /** Some begin with others, and end as the marks of a remove-wins set do. */

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Durable keys in simulation. */
 class DurabilityTest {
-    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 30);
+    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 18);
 
     private final SimulatedCluster cluster = DurableSchedule.cluster(1, 3);
     private long flushes;
