@@ -9,15 +9,13 @@ import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.JournalUse;
-import java.io.File;
+import dev.muster.runtime.join.TlsStores;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import org.slf4j.Logger;
 
 /** What can be found out before anything is opened: each fault becomes one sentence. */
@@ -47,7 +45,7 @@ final class Preflight {
             checkPort("muster.web-port", settings.web().host(), settings.web().port());
         }
         if (network.tls() != null) {
-            checkKeys(network.tls());
+            TlsStores.check(network.tls());
         }
         if (journal == JournalUse.NOT_NEEDED) {
             return Hello.Journal.NONE;
@@ -91,32 +89,6 @@ final class Preflight {
                     "the host name " + host + " is not known; correct " + key.replace("port", "host"), e);
         } catch (IOException e) {
             throw new StartFailure(bindFailure(key, host, port, e), e);
-        }
-    }
-
-    private static void checkKeys(TlsSettings tls) {
-        String password = tls.password().get();
-        OwnCertificate.check(openStore("muster.tls.key-store", tls.keyStore(), password), tls.keyStore(), password);
-        openStore("muster.tls.trust-store", tls.trustStore(), password);
-    }
-
-    private static KeyStore openStore(String key, Path path, String password) {
-        File file = path.toFile();
-        if (!file.canRead()) {
-            throw new StartFailure(
-                    "cannot read the TLS store " + path + "; it does not exist or is protected: correct " + key);
-        }
-        try {
-            KeyStore store = KeyStore.getInstance(file, password.toCharArray());
-            if (store.size() == 0) {
-                throw new StartFailure("the TLS store " + path + " is empty; put the keys into it or correct " + key);
-            }
-            return store;
-        } catch (IOException | GeneralSecurityException e) {
-            throw new StartFailure(
-                    "cannot open the TLS store " + path + ": the password is wrong, or it is neither PKCS#12"
-                            + " nor JKS; correct muster.tls.password or " + key,
-                    e);
         }
     }
 

@@ -122,7 +122,7 @@ class TlsTest {
 
         assertThat(PeerCertificates.sentence(former, null, end.plusSeconds(1), new CertificateException("no")))
                 .startsWith("Refuses a node that connects: its certificate [CN=former], number ")
-                .endsWith(", expired at " + end + "; give that node a new one, and start it again");
+                .endsWith(", expired at " + end + "; give that node a new one");
         assertThat(PeerCertificates.sentence(former, "a:1", end.minusSeconds(1), new CertificateException("no")))
                 .startsWith("Refuses the node at a:1: its certificate [CN=former], number ")
                 .endsWith("is not signed by an authority in this node's trust store, or that one has expired (no)");

@@ -1,45 +1,104 @@
 package dev.muster.runtime.join;
 
+import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.TlsSettings;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.remote.artery.tcp.ConfigSSLEngineProvider;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import scala.Option;
 
 /**
- * Pekko's TLS, which says of whom it refuses why, on either side of the connection. TLS itself tells the peer only that there is something wrong
- * with its certificate, and the node that was connected to logs nothing.
+ * Pekko's TLS with the stores that are in use when a connection is made. It says of whom it refuses why, on either side of the connection. TLS
+ * itself tells the peer only that there is something wrong with its certificate, and the node that was connected to logs nothing.
  */
-public final class PeerCertificates extends ConfigSSLEngineProvider {
+public final class PeerCertificates implements SSLEngineProvider {
     private static final Logger LOG = OneLineLogger.of(PeerCertificates.class);
     /** Peers try again and again: each reason is logged once. */
     private static final int MOST_REASONS = 100;
 
     private final Set<String> told = ConcurrentHashMap.newKeySet();
+    private final ActorSystem system;
+    private final Supplier<TlsStores> inUse;
+    private Engines engines;
 
     /** Made by Pekko. */
     public PeerCertificates(ActorSystem system) {
-        super(system);
+        Config files = system.settings().config().getConfig("pekko.remote.artery.ssl.config-ssl-engine");
+        this.system = system;
+        this.inUse = OwnCertificates.of(system)
+                .follow(new TlsSettings(
+                        Path.of(files.getString("key-store")),
+                        Path.of(files.getString("trust-store")),
+                        () -> files.getString("key-store-password")));
+        this.engines = new Engines(system, inUse.get());
     }
 
     @Override
-    public TrustManager[] trustManagers() {
-        TrustManager[] managers = super.trustManagers();
-        for (int i = 0; i < managers.length; i++) {
-            if (managers[i] instanceof X509ExtendedTrustManager manager) {
-                managers[i] = new Telling(manager);
-            }
+    public SSLEngine createServerSSLEngine(String host, int port) {
+        return engines().createServerSSLEngine(host, port);
+    }
+
+    @Override
+    public SSLEngine createClientSSLEngine(String host, int port) {
+        return engines().createClientSSLEngine(host, port);
+    }
+
+    @Override
+    public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+        return engines().verifyClientSession(host, session);
+    }
+
+    @Override
+    public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+        return engines().verifyServerSession(host, session);
+    }
+
+    private synchronized Engines engines() {
+        TlsStores stores = inUse.get();
+        if (!stores.equals(engines.stores)) {
+            engines = new Engines(system, stores);
+            told.clear();
         }
-        return managers;
+        return engines;
+    }
+
+    /** Each pair of stores has a context of its own, so that no session is resumed that was admitted by the former. */
+    private final class Engines extends ConfigSSLEngineProvider {
+        private final TlsStores stores;
+
+        Engines(ActorSystem system, TlsStores stores) {
+            super(system);
+            this.stores = stores;
+        }
+
+        @Override
+        public KeyManager[] keyManagers() {
+            return stores.keyManagers();
+        }
+
+        @Override
+        public TrustManager[] trustManagers() {
+            return Arrays.stream(stores.trustManagers())
+                    .map(manager -> manager instanceof X509ExtendedTrustManager judge ? new Telling(judge) : manager)
+                    .toArray(TrustManager[]::new);
+        }
     }
 
     private void tell(X509Certificate[] chain, @Nullable String host, CertificateException refusal) {
@@ -62,7 +121,7 @@ public final class PeerCertificates extends ConfigSSLEngineProvider {
         Instant end = certificate.getNotAfter().toInstant();
         Instant begin = certificate.getNotBefore().toInstant();
         if (now.isAfter(end)) {
-            return whose + "expired at " + end + "; give that node a new one, and start it again";
+            return whose + "expired at " + end + "; give that node a new one";
         }
         if (now.isBefore(begin)) {
             return whose + "is valid only from " + begin + " on; compare the clocks of both machines";

@@ -1,0 +1,67 @@
+package dev.muster.runtime.join;
+
+import dev.muster.runtime.StartFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import org.apache.pekko.util.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file of a key store or trust store as it was at one moment. Files are compared by what is in them: a copy may keep the time of its
+ * original, and Kubernetes changes a link above the file.
+ *
+ * @param setting the key of the setting that names it
+ * @param content none if it could not be read
+ */
+record StoreFile(String setting, Path path, @Nullable ByteString content) {
+    /** All public authorities together take a twentieth of it. */
+    private static final int MOST_BYTES = 4 << 20;
+
+    static StoreFile read(String setting, Path path) {
+        try (InputStream file = Files.newInputStream(path)) {
+            return new StoreFile(setting, path, ByteString.fromArrayUnsafe(file.readNBytes(MOST_BYTES + 1)));
+        } catch (IOException e) {
+            return new StoreFile(setting, path, null);
+        }
+    }
+
+    /**
+     * The store that is in it.
+     *
+     * @throws StartFailure if there is none, or it is empty
+     */
+    KeyStore open(String password) {
+        if (content == null) {
+            throw new StartFailure(
+                    "cannot read the TLS store " + path + "; it does not exist or is protected: correct " + setting);
+        }
+        if (content.size() > MOST_BYTES) {
+            throw new StartFailure("the TLS store " + path + " is larger than 4 MiB; correct " + setting);
+        }
+        KeyStore store;
+        int entries;
+        try {
+            store = KeyStore.getInstance(KeyStore.getDefaultType()); // which reads both formats
+            store.load(content.iterator().asInputStream(), password.toCharArray());
+            entries = store.size();
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
+            throw new StartFailure(
+                    "cannot open the TLS store " + path + ": the password is wrong, or it is neither PKCS#12"
+                            + " nor JKS, or a part is missing; correct muster.tls.password or " + setting,
+                    e);
+        }
+        if (entries == 0) {
+            throw new StartFailure("the TLS store " + path + " is empty; put the keys into it or correct " + setting);
+        }
+        return store;
+    }
+
+    @Override
+    public String toString() {
+        return path.toString(); // the content has a key
+    }
+}

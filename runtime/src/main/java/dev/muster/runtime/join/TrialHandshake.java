@@ -1,0 +1,63 @@
+package dev.muster.runtime.join;
+
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLException;
+
+/**
+ * A mutual TLS handshake in memory. It finds all that a peer would find: an unknown authority, a key that is not the certificate's, a
+ * certificate that is for servers only.
+ */
+final class TrialHandshake {
+    /** Each side writes or reads one record in a turn, and a handshake has about ten. */
+    private static final int MOST_TURNS = 100;
+
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    private TrialHandshake() {}
+
+    /** Returns if each side admits the other. */
+    static void between(TlsStores clientStores, TlsStores serverStores) throws SSLException, GeneralSecurityException {
+        SSLEngine client = engine(clientStores);
+        client.setUseClientMode(true);
+        SSLEngine server = engine(serverStores);
+        server.setUseClientMode(false);
+        server.setNeedClientAuth(true);
+        client.beginHandshake();
+        server.beginHandshake();
+        ByteBuffer toServer = ByteBuffer.allocate(BUFFER_BYTES);
+        ByteBuffer toClient = ByteBuffer.allocate(BUFFER_BYTES);
+        for (int turn = 0; turn < MOST_TURNS; turn++) {
+            step(client, toClient, toServer);
+            step(server, toServer, toClient);
+            if (isDone(client) && isDone(server)) {
+                return;
+            }
+        }
+        throw new SSLException("the handshake does not end");
+    }
+
+    private static SSLEngine engine(TlsStores stores) throws GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLSv1.3");
+        context.init(stores.keyManagers(), stores.trustManagers(), null);
+        SSLEngine engine = context.createSSLEngine();
+        engine.setEnabledProtocols(new String[] {"TLSv1.3"});
+        return engine;
+    }
+
+    private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
+        engine.wrap(ByteBuffer.allocate(0), out);
+        engine.unwrap(in.flip(), ByteBuffer.allocate(engine.getSession().getApplicationBufferSize()));
+        in.compact();
+        for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
+            task.run();
+        }
+    }
+
+    private static boolean isDone(SSLEngine engine) {
+        return engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING;
+    }
+}
