@@ -27,6 +27,10 @@
     <module>persistence/cassandra-server</module>
     <module>persistence</module>
     <module>runtime</module>
+    <module>micrometer</module>
+    <module>spring</module>
+    <module>ctl</module>
+    <module>deploy</module>
     <module>multi-jvm-tests</module>
     <module>samples</module>
     <module>benchmarks</module>
@@ -163,6 +167,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-membership</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-micrometer</artifactId>
         <version>${revision}</version>
       </dependency>
       <dependency>

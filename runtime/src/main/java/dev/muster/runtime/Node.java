@@ -25,11 +25,12 @@ import dev.muster.runtime.coordination.Cells;
 import dev.muster.runtime.coordination.Coordination;
 import dev.muster.runtime.coordination.Leadership;
 import dev.muster.runtime.coordination.Locks;
+import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.timeline.Timeline;
+import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
-import dev.muster.runtime.web.WebServer;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
@@ -41,7 +42,6 @@ import dev.muster.sharding.Sharding;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,16 +80,22 @@ public final class Node implements AutoCloseable {
     private final Consumers consumers;
     private final @Nullable Coordination coordination;
     private final Readiness readiness = new Readiness();
-    private volatile @Nullable WebServer web;
+    private final NodePages pages;
     private volatile Duration startTime = Duration.ZERO;
     private volatile boolean isClosed;
 
-    private Node(NodeParts parts, Closing closing, Consumers consumers, Coordination.@Nullable Setup setup) {
+    private Node(
+            NodeParts parts,
+            Closing closing,
+            Consumers consumers,
+            Coordination.@Nullable Setup setup,
+            BiConsumer<Node, Routes> ownPages) {
         this.parts = parts;
         this.closing = closing;
         this.consumers = consumers;
         this.callers = Callers.of(parts.system());
         this.coordination = setup == null ? null : setup.attach(parts.system(), parts.sharding());
+        this.pages = new NodePages(this, parts, ownPages);
         parts.requireHealth(readiness);
         readiness.require("staying", () -> callers.isClosing() ? Optional.of("this node leaves") : Optional.empty());
     }
@@ -268,11 +274,20 @@ public final class Node implements AutoCloseable {
      * @throws IllegalStateException if it serves none, as neither {@code web} nor {@code muster.web-port} was set
      */
     public URI webAddress() {
-        WebServer server = web;
-        if (server == null) {
-            throw new IllegalStateException("this node serves no pages; start it with web(0)");
-        }
-        return server.address();
+        return pages.address();
+    }
+
+    /**
+     * The pages of this node, for a web server of the application to serve, whether or not the node has a server of its own. They are closed before the
+     * node leaves.
+     */
+    public Pages pages() {
+        return pages.embedded();
+    }
+
+    /** What the node counts and measures, as {@code /metrics} shows it. */
+    public List<Metric> metrics() {
+        return new NodeMetrics(this, parts, consumers).read(pages.streams(), startTime);
     }
 
     /**
@@ -321,9 +336,9 @@ public final class Node implements AutoCloseable {
             JoinDeadline deadline) {
         Closing closing = new Closing();
         try {
-            Node node = new Node(NodeParts.open(launch, closing), closing, consumers, setup);
+            Node node = new Node(NodeParts.open(launch, closing), closing, consumers, setup, pages);
             consumers.attach(node, node.parts.sharding()::storedName);
-            node.serve(pages);
+            node.pages.serve(closing);
             node.parts.join(deadline);
             consumers.start(node);
             return node;
@@ -336,22 +351,6 @@ public final class Node implements AutoCloseable {
         } catch (Throwable e) {
             closing.close();
             throw e;
-        }
-    }
-
-    private void serve(BiConsumer<Node, Routes> pages) {
-        NodeSettings.Web settings = parts.settings().web();
-        if (settings.port() < 0) {
-            return;
-        }
-        Routes routes = new Routes();
-        new StandardRoutes(this, parts, consumers, readiness, () -> startTime).addTo(routes);
-        pages.accept(this, routes);
-        try {
-            web = closing.add(WebServer.start(settings.host(), settings.port(), settings.names(), routes));
-            callers.add(web::drain);
-        } catch (IOException e) {
-            throw Launch.bindFailure("muster.web-port", settings.host(), settings.port(), e);
         }
     }
 
@@ -557,6 +556,16 @@ public final class Node implements AutoCloseable {
         /** What this node fails together with, such as a rack or a data centre; each zone hosts what its nodes weigh. */
         public Builder zone(String zone) {
             return set("muster.zone", zone);
+        }
+
+        /**
+         * Any settings by their keys, such as {@code muster.port}, with values as they may be written in a file: texts, numbers, booleans, durations, or
+         * lists of them. The start fails if a key below {@code muster} does not exist. Keys of Pekko count where neither the node nor {@code application.conf}
+         * sets them.
+         */
+        public Builder settings(Map<String, ?> settings) {
+            values.putAll(settings);
+            return this;
         }
 
         /** How long to try to join. */

@@ -20,6 +20,7 @@ import dev.muster.runtime.join.Joining;
 import dev.muster.runtime.join.JournalProof;
 import dev.muster.runtime.join.JournalUse;
 import dev.muster.runtime.timeline.Timeline;
+import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.release.Releases;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -292,6 +294,11 @@ final class NodeParts {
     /** The settings. */
     public NodeSettings settings() {
         return launch.settings();
+    }
+
+    /** The entity types that are served. */
+    public List<EntityType<?>> types() {
+        return launch.types();
     }
 
     /** The actor system. */

@@ -39,8 +39,8 @@ final class SettingsReader {
     private static final Pattern SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
 
     private static final String DATA = ROOT + ".data";
-    private static final Set<String> PATHS =
-            Set.of(ROOT + ".discovery.file", ROOT + ".tls.key-store", ROOT + ".tls.trust-store");
+    private static final Set<String> PATHS = Set.of(
+            ROOT + ".discovery.file", ROOT + ".web-token-file", ROOT + ".tls.key-store", ROOT + ".tls.trust-store");
 
     private final Config reference;
     /** Every key with its default. */

@@ -1,5 +1,6 @@
 package dev.muster.runtime.health;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 
@@ -12,6 +13,20 @@ public final class PrometheusText {
 
     /** An empty page. */
     public PrometheusText() {}
+
+    /** The page that shows {@code metrics}. */
+    public static String of(List<Metric> metrics) {
+        PrometheusText page = new PrometheusText();
+        for (Metric metric : metrics) {
+            page.head(metric.name(), metric.help(), metric.isCounter() ? "counter" : "gauge");
+            if (metric.label().isEmpty()) {
+                metric.values().values().forEach(value -> page.line(metric.name(), "", value));
+            } else {
+                page.lines(metric.name(), metric.label(), metric.values());
+            }
+        }
+        return page.text();
+    }
 
     /** A value that goes up and down. */
     public PrometheusText gauge(String name, String help, double value) {

@@ -1,10 +1,10 @@
 package dev.muster.runtime.web;
 
-import com.sun.net.httpserver.HttpExchange;
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -24,25 +24,28 @@ final class EventClient {
     private static final byte[] HEARTBEAT = ": still here\n\n".getBytes(StandardCharsets.UTF_8);
     private static final AtomicInteger NUMBER = new AtomicInteger();
 
-    private final HttpExchange exchange;
+    private final OutputStream out;
     private final Supplier<AutoCloseable> visit;
     private final Consumer<EventClient> whenGone;
     private final Outbox outbox = new Outbox(EventStream.QUEUED_FRAMES);
+    private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final Thread writer;
     private volatile boolean isStopped;
     private volatile boolean isWriting;
     private volatile long writingSinceNanos;
 
-    EventClient(HttpExchange exchange, Supplier<AutoCloseable> visit, Consumer<EventClient> whenGone) {
-        this.exchange = exchange;
+    EventClient(OutputStream out, Supplier<AutoCloseable> visit, Consumer<EventClient> whenGone) {
+        this.out = out;
         this.visit = visit;
         this.whenGone = whenGone;
         this.writer = new Thread(this::serve, "muster-events-" + NUMBER.incrementAndGet());
         this.writer.setDaemon(true);
     }
 
-    void start() {
+    /** The result ends when the client has gone. */
+    CompletableFuture<Void> start() {
         writer.start();
+        return gone;
     }
 
     void offer(Outbox.Frame frame) {
@@ -70,7 +73,7 @@ final class EventClient {
 
     private void serve() {
         try (AutoCloseable guest = visit.get()) {
-            log.debug("an event stream begins for [{}] as [{}]", exchange.getRemoteAddress(), guest);
+            log.debug("an event stream begins for [{}]", guest);
             writeUntilStopped();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -80,12 +83,21 @@ final class EventClient {
             log.warn("an event stream failed", e);
         } finally {
             whenGone.accept(this);
-            exchange.close();
+            end();
+        }
+    }
+
+    private void end() {
+        try {
+            out.close();
+        } catch (IOException e) {
+            log.debug("an event stream did not end in good order: [{}]", e.toString());
+        } finally {
+            gone.complete(null);
         }
     }
 
     private void writeUntilStopped() throws IOException, InterruptedException {
-        OutputStream out = exchange.getResponseBody();
         while (!isStopped) {
             Outbox.Frame frame = await();
             byte[] bytes = frame == null ? HEARTBEAT : frame.text().getBytes(StandardCharsets.UTF_8);

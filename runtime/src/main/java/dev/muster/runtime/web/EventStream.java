@@ -1,10 +1,9 @@
 package dev.muster.runtime.web;
 
-import com.sun.net.httpserver.HttpExchange;
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,6 +32,8 @@ public final class EventStream {
     private static final String FULL =
             ": this node serves " + MAX_CLIENTS + " clients of this stream already\nretry: 5000\n\n";
 
+    private static final String CLOSED = ": this node is closing\nretry: 5000\n\n";
+
     static final long WRITE_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final Logger log = OneLineLogger.of(EventStream.class);
@@ -47,7 +48,7 @@ public final class EventStream {
     private final AtomicLong cutOff = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
     private @Nullable String lastSnapshot;
-    private boolean isClosed;
+    private volatile boolean isClosed;
 
     EventStream(Supplier<String> snapshot, Function<WebRequest, AutoCloseable> visit) {
         this.snapshot = snapshot;
@@ -90,21 +91,21 @@ public final class EventStream {
         clients.forEach(client -> client.offer(frame));
     }
 
-    /** Takes over an exchange, or ends it when there is no room. Does not wait for the client. */
-    void accept(HttpExchange exchange, WebRequest request, Map<String, String> headers) throws IOException {
-        if (admitted.incrementAndGet() > MAX_CLIENTS) {
+    /**
+     * Takes over a call, or ends it when there is no room. Does not wait for the client.
+     *
+     * @return ends when the client has gone
+     */
+    CompletableFuture<Void> accept(Call call, WebRequest request) throws IOException {
+        if (admitted.incrementAndGet() > MAX_CLIENTS || isClosed) {
             admitted.decrementAndGet();
-            WebServer.send(exchange, WebResponse.of(200, MEDIA_TYPE, FULL), headers);
-            return;
+            call.send(WebResponse.of(200, MEDIA_TYPE, isClosed ? CLOSED : FULL));
+            return CompletableFuture.completedFuture(null);
         }
         try {
-            headers.forEach(exchange.getResponseHeaders()::set);
-            exchange.getResponseHeaders().set("Content-Type", MEDIA_TYPE);
-            exchange.getResponseHeaders().set("Cache-Control", "no-store");
-            exchange.sendResponseHeaders(200, 0);
-            EventClient client = new EventClient(exchange, () -> begin(request), this::gone);
+            EventClient client = new EventClient(call.stream(MEDIA_TYPE), () -> begin(request), this::gone);
             register(client);
-            client.start();
+            return client.start();
         } catch (IOException | RuntimeException e) {
             admitted.decrementAndGet();
             throw e;
@@ -120,7 +121,7 @@ public final class EventStream {
     private void register(EventClient client) {
         synchronized (present) {
             if (isClosed) {
-                throw new IllegalStateException("the web server is closing");
+                client.stop();
             }
             present.frames().forEach(client::offer);
             clients.add(client);

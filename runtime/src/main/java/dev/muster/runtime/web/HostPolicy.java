@@ -14,6 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param names what else it answers to
  */
 record HostPolicy(HostName host, List<HostName> names) {
+    private static final String NOTHING_ELSE =
+            "object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+
+    /** The content security policy of pages that another server serves. */
+    static final String SAME_ORIGIN = "default-src 'self'; " + NOTHING_ELSE;
+
     private static final Set<HostName> LOOPBACK =
             Set.of(HostName.of("localhost"), HostName.of("127.0.0.1"), HostName.of("::1"));
 
@@ -65,8 +71,7 @@ record HostPolicy(HostName host, List<HostName> names) {
     String contentSecurityPolicy() {
         String bound = "http://" + host.inUri() + ":*";
         String peers = host.isLoopback() ? "http://127.0.0.1:* http://localhost:* " + bound : bound;
-        return "default-src 'self'; connect-src 'self' " + peers
-                + "; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+        return "default-src 'self'; connect-src 'self' " + peers + "; " + NOTHING_ELSE;
     }
 
     private static HostName nameIn(String hostHeader) {

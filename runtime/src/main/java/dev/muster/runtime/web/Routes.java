@@ -20,11 +20,34 @@ import org.jspecify.annotations.Nullable;
  * <p>A path is literal but for segments like {@code {id}}, which match any one segment that is not empty.
  */
 public final class Routes {
-    private final List<Route> routes = new ArrayList<>();
-    private final List<EventStream> streams = new ArrayList<>();
+    private final List<Route> routes;
+    private final List<EventStream> streams;
+    private final Token token;
+    private final boolean needsToken;
 
-    /** No routes yet. */
-    public Routes() {}
+    /** No routes yet, and no token. */
+    public Routes() {
+        this(Token.NONE);
+    }
+
+    Routes(Token token) {
+        this(new ArrayList<>(), new ArrayList<>(), token, false);
+    }
+
+    private Routes(List<Route> routes, List<EventStream> streams, Token token, boolean needsToken) {
+        this.routes = routes;
+        this.streams = streams;
+        this.token = token;
+        this.needsToken = needsToken;
+    }
+
+    /**
+     * The same routes; but what is added through the result answers only to requests with the token of {@code muster.web-token-file}, sent as
+     * {@code Authorization: Bearer TOKEN}. Others get 401, or 403 if the node has no token.
+     */
+    public Routes withToken() {
+        return new Routes(routes, streams, token, true);
+    }
 
     /** Answers GET and HEAD on {@code path}. */
     public Routes get(String path, Handler handler) {
@@ -83,7 +106,8 @@ public final class Routes {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("path must start with '/', was " + path);
         }
-        routes.add(new Route(method, List.of(path.split("/", -1)), handler, stream, isQuick));
+        routes.add(
+                new Route(method, List.of(path.split("/", -1)), handler, stream, isQuick, needsToken ? token : null));
         return this;
     }
 
@@ -113,9 +137,14 @@ public final class Routes {
     private static List<String> segments(String rawPath) {
         List<String> segments = new ArrayList<>();
         for (String raw : rawPath.split("/", -1)) {
-            segments.add(URLDecoder.decode(raw.replace("+", "%2B"), StandardCharsets.UTF_8));
+            segments.add(decoded(raw));
         }
         return segments;
+    }
+
+    /** A path, or a part of one, without its percent escapes. */
+    static String decoded(String raw) {
+        return URLDecoder.decode(raw.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
     private static byte[] read(String classpathResource) {
@@ -148,13 +177,14 @@ public final class Routes {
     /** What the path led to. */
     record Match(@Nullable Route route, Map<String, String> parameters, List<String> allowed) {}
 
-    /** One path with its method; {@code isQuick} if its handler never waits. */
+    /** One path with its method; {@code isQuick} if its handler never waits, and a {@code token} if it needs one. */
     record Route(
             String method,
             List<String> segments,
             Handler handler,
             @Nullable EventStream stream,
-            boolean isQuick) {
+            boolean isQuick,
+            @Nullable Token token) {
         /** Whether it is for those who watch the node, and not for browsers. */
         boolean isProbe() {
             return isQuick && stream == null;

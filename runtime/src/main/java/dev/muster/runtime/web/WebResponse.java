@@ -60,6 +60,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
     private static String title(int status) {
         return switch (status) {
             case 400 -> "Bad Request";
+            case 401 -> "Unauthorized";
             case 403 -> "Forbidden";
             case 404 -> "Not Found";
             case 405 -> "Method Not Allowed";

@@ -1,0 +1,184 @@
+package dev.muster.runtime.web;
+
+import dev.muster.membership.log.OneLineLogger;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** One request on its way to an answer: it is {@linkplain #read read}, then {@linkplain #answer answered}, perhaps by another thread. */
+final class Call {
+    private static final Logger log = OneLineLogger.of(Call.class);
+    private static final int MAX_DRAINED_BYTES = 1024 * 1024;
+
+    private final Exchange exchange;
+    private final Routes routes;
+    private final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final String rawPath;
+    private final boolean isOfOwnSite;
+    private Routes.@Nullable Route route;
+    private @Nullable WebRequest request;
+
+    Call(Exchange exchange, Routes routes, String contentSecurityPolicy) {
+        this.exchange = exchange;
+        this.routes = routes;
+        this.rawPath = exchange.rawPath().isEmpty() ? "/" : exchange.rawPath();
+        Optional<String> origin = exchange.header("Origin");
+        Optional<String> host = exchange.header("Host").filter(name -> !name.isBlank());
+        this.isOfOwnSite = host.isEmpty() || HostPolicy.allowsOrigin(origin.orElse(null), host.get());
+        headers.put("Content-Security-Policy", contentSecurityPolicy);
+        headers.put("X-Content-Type-Options", "nosniff");
+        headers.put("Referrer-Policy", "no-referrer");
+        headers.put("Cache-Control", "no-store");
+        if (origin.isPresent() && host.isPresent() && isOfOwnSite) {
+            headers.put("Access-Control-Allow-Origin", origin.get());
+            headers.put("Vary", "Origin");
+        }
+    }
+
+    /** Whether it is a request of those who watch the node. */
+    boolean isProbe() {
+        Routes.Route found = routes.match(exchange.method(), rawPath).route();
+        return found != null && found.isProbe();
+    }
+
+    /** Reads the request whole. False if it was refused, and so has its answer. */
+    boolean read() throws IOException {
+        try {
+            Routes.Match match = routes.match(exchange.method(), rawPath);
+            route = match.route();
+            Optional<WebResponse> refusal = refusal(match);
+            if (refusal.isPresent()) {
+                refuse(refusal.get());
+                return false;
+            }
+            byte[] body = exchange.body().readNBytes(WebServer.MAX_BODY_BYTES + 1);
+            if (body.length > WebServer.MAX_BODY_BYTES) {
+                refuse(tooLarge());
+                return false;
+            }
+            request = new WebRequest(
+                    exchange.method(),
+                    Routes.decoded(rawPath),
+                    match.parameters(),
+                    WebRequest.parseQuery(exchange.rawQuery()),
+                    StandardCharsets.UTF_8
+                            .newDecoder()
+                            .decode(ByteBuffer.wrap(body))
+                            .toString());
+            return true;
+        } catch (IllegalArgumentException | CharacterCodingException e) {
+            refuse(WebResponse.problem(400, "cannot read the request: " + e.getMessage()));
+            return false;
+        }
+    }
+
+    /** Whether the handler of a request that has been read never waits. */
+    boolean isQuick() {
+        return Objects.requireNonNull(route).isQuick();
+    }
+
+    /**
+     * Answers a request that has been read.
+     *
+     * @param beforeSending runs when the handler has done, so that from then on only the client can be slow
+     * @return ends when the answer is whole, which only for an event stream is later
+     */
+    CompletableFuture<Void> answer(Runnable beforeSending) throws IOException {
+        Routes.Route found = Objects.requireNonNull(route);
+        WebRequest read = Objects.requireNonNull(request);
+        if (found.stream() != null && read.method().equals("GET")) {
+            return found.stream().accept(this, read);
+        }
+        WebResponse response = respond(found.handler(), read);
+        beforeSending.run();
+        send(response);
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Reads what the client is still sending, within a bound, and answers: a connection that is closed with bytes unread is reset, and the reset would
+     * overtake the answer.
+     */
+    void refuse(WebResponse refusal) throws IOException {
+        InputStream body = exchange.body();
+        byte[] unwanted = new byte[8 * 1024];
+        int left = MAX_DRAINED_BYTES;
+        int read = body.read(unwanted);
+        while (read > 0 && left > 0) {
+            left -= read;
+            read = body.read(unwanted);
+        }
+        send(refusal);
+    }
+
+    void send(WebResponse response) throws IOException {
+        headers.putAll(response.headers());
+        headers.put("Content-Type", response.contentType());
+        int bytes = exchange.method().equals("HEAD") ? 0 : response.body().length;
+        try (OutputStream out = exchange.respond(response.status(), headers, bytes)) {
+            if (bytes > 0) {
+                out.write(response.body());
+            }
+        }
+    }
+
+    /** Begins an answer that goes on until the result is closed. */
+    OutputStream stream(String mediaType) throws IOException {
+        headers.put("Content-Type", mediaType);
+        return exchange.respond(200, headers, Exchange.STREAM);
+    }
+
+    private Optional<WebResponse> refusal(Routes.Match match) {
+        if (!isOfOwnSite) {
+            return Optional.of(WebResponse.problem(403, "this node does not answer to pages of another site"));
+        } else if (exchange.header("Content-Length").map(Call::declaredBytes).orElse(0) > WebServer.MAX_BODY_BYTES) {
+            return Optional.of(tooLarge());
+        } else if (route == null) {
+            return Optional.of(notMatched(match));
+        }
+        return route.token() == null ? Optional.empty() : route.token().refusal(exchange.header("Authorization"));
+    }
+
+    private WebResponse notMatched(Routes.Match match) {
+        return match.allowed().isEmpty()
+                ? WebResponse.problem(404, "nothing is served at " + Routes.decoded(rawPath))
+                : WebResponse.problem(405, "this path answers only to " + String.join(", ", match.allowed()))
+                        .with("Allow", String.join(", ", match.allowed()));
+    }
+
+    private static WebResponse tooLarge() {
+        return WebResponse.problem(413, "a body may have at most " + WebServer.MAX_BODY_BYTES + " bytes");
+    }
+
+    private static int declaredBytes(String length) {
+        try {
+            return Integer.parseInt(length.strip());
+        } catch (NumberFormatException e) {
+            return Integer.MAX_VALUE;
+        }
+    }
+
+    private static WebResponse respond(Handler handler, WebRequest request) {
+        try {
+            return handler.handle(request);
+        } catch (IllegalArgumentException e) {
+            return WebResponse.problem(400, String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return WebResponse.problem(503, "the node is closing");
+        } catch (Exception e) {
+            log.warn("[{}] [{}] failed", request.method(), request.path(), e);
+            return WebResponse.problem(500, "the node could not answer; its log says why");
+        }
+    }
+}

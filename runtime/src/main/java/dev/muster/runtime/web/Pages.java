@@ -1,0 +1,70 @@
+package dev.muster.runtime.web;
+
+import dev.muster.membership.log.OneLineLogger;
+import java.io.IOException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+
+/**
+ * Routes that are ready to be served by any web server. That server decides who may connect, and by which names; the limits of requests, the token and
+ * the refusal of other sites' pages are the same as with {@link WebServer}. Thread safe.
+ */
+public final class Pages implements AutoCloseable {
+    private static final Logger log = OneLineLogger.of(Pages.class);
+    private static final long REFRESH_MILLIS = 200;
+
+    private final Routes routes;
+    /** A thread for those who do not read, and one for each event stream: a snapshot that takes long holds up nobody else. */
+    private final ScheduledExecutorService ticker;
+
+    /** Begins to look after the event streams of {@code routes}, which must not change any more. */
+    public Pages(Routes routes) {
+        this.routes = routes;
+        this.ticker = Executors.newScheduledThreadPool(1 + routes.streams().size(), daemon("muster-web-ticker"));
+        tick(() -> routes.streams().forEach(stream -> stream.cutOffStalled(System.nanoTime())));
+        routes.streams().forEach(stream -> tick(stream::refresh));
+    }
+
+    /**
+     * Answers one request, and returns when the answer is whole: for an event stream when the client has gone, or these pages are closed.
+     *
+     * @throws IOException if the client has gone before that
+     */
+    public void serve(Exchange exchange) throws IOException {
+        Call call = new Call(exchange, routes, HostPolicy.SAME_ORIGIN);
+        if (call.read()) {
+            call.answer(() -> {}).join();
+        }
+    }
+
+    /** Ends every event stream, and sends away who asks for one. Other requests are still answered. */
+    @Override
+    public void close() {
+        ticker.shutdownNow();
+        routes.streams().forEach(EventStream::close);
+    }
+
+    /** Runs a task some times a second, until these pages are closed. */
+    @SuppressWarnings("FutureReturnValueIgnored") // a tick catches whatever it meets; closing ends the ticker
+    void tick(Runnable task) {
+        Runnable guarded = () -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                log.warn("cannot look after the event streams", e);
+            }
+        };
+        ticker.scheduleWithFixedDelay(guarded, REFRESH_MILLIS, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    static ThreadFactory daemon(String name) {
+        return task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
+        };
+    }
+}
