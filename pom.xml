@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" child.project.url.inherit.append.path="false" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>dev.muster</groupId>
@@ -9,6 +9,7 @@
 
   <name>Muster</name>
   <description>A Java-first cluster runtime on Apache Pekko: entities, placement, replicated data.</description>
+  <url>${muster.url}</url>
   <inceptionYear>2026</inceptionYear>
   <licenses>
     <license>
@@ -16,6 +17,12 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>${muster.developer.name}</name>
+      <email>${muster.developer.email}</email>
+    </developer>
+  </developers>
 
   <modules>
     <module>runtime/bom</module>
@@ -27,6 +34,10 @@
     <module>persistence/cassandra-server</module>
     <module>persistence</module>
     <module>runtime</module>
+    <module>artefacts/core</module>
+    <module>artefacts/sqlite</module>
+    <module>artefacts/cassandra</module>
+    <module>artefacts/archetype</module>
     <module>micrometer</module>
     <module>spring</module>
     <module>ctl</module>
@@ -36,12 +47,24 @@
     <module>benchmarks</module>
   </modules>
 
+  <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
+    <connection>${muster.scm}</connection>
+    <developerConnection>${muster.scm}</developerConnection>
+    <url>${muster.url}</url>
+  </scm>
+
   <properties>
     <revision>0.1.0-SNAPSHOT</revision>
     <project.build.outputTimestamp>2026-11-24T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <muster.module>dev.muster</muster.module>
+
+    <!-- Where the sources are and who answers for a release: the profile central demands them. -->
+    <muster.url/>
+    <muster.scm>scm:git:${muster.url}.git</muster.scm>
+    <muster.developer.name/>
+    <muster.developer.email/>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -153,6 +176,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-core</artifactId>
+        <version>${revision}</version>
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
@@ -467,7 +495,17 @@
             <doclint>all,-missing</doclint>
             <failOnWarnings>true</failOnWarnings>
             <excludePackageNames>*.internal</excludePackageNames>
+            <notimestamp>true</notimestamp>
+            <quiet>true</quiet>
           </configuration>
+          <executions>
+            <execution>
+              <id>javadoc</id>
+              <goals>
+                <goal>jar</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -619,20 +657,148 @@
       </properties>
     </profile>
     <profile>
-      <id>release</id>
+      <id>no-classes</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/javadoc/README.txt</exists>
+        </file>
+      </activation>
+      <!-- Maven Central wants sources and Javadoc beside every jar, and takes a note in their place. -->
       <build>
+        <resources>
+          <resource>
+            <targetPath>META-INF/${project.artifactId}</targetPath>
+            <directory>src/main/javadoc</directory>
+          </resource>
+        </resources>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
+            <artifactId>maven-jar-plugin</artifactId>
             <executions>
               <execution>
                 <id>javadoc</id>
                 <goals>
                   <goal>jar</goal>
                 </goals>
+                <configuration>
+                  <classesDirectory>${project.basedir}/src/main/javadoc</classesDirectory>
+                  <classifier>javadoc</classifier>
+                </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- All that Maven Central asks for; artefacts/try-release runs it into a folder. -->
+      <id>central</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>central</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <phase>validate</phase>
+                <configuration>
+                  <rules>
+                    <requireReleaseVersion>
+                      <message>Set revision to the version of the release, such as 0.1.0.</message>
+                    </requireReleaseVersion>
+                    <requireReleaseDeps/>
+                    <requireNoRepositories/>
+                    <requireProperty>
+                      <property>muster.url</property>
+                      <regex>https://\S+</regex>
+                      <message>Set muster.url to the https address of the public repository.</message>
+                      <regexMessage>Set muster.url to the https address of the public repository.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>muster.developer.name</property>
+                      <regex>.*\S.*</regex>
+                      <message>Set muster.developer.name to who answers for the release.</message>
+                      <regexMessage>Set muster.developer.name to who answers for the release.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>muster.developer.email</property>
+                      <regex>\S+@\S+</regex>
+                      <message>Set muster.developer.email to where they are reached.</message>
+                      <regexMessage>Set muster.developer.email to where they are reached.</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>project.name</property>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>project.description</property>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <id>sign</id>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+                <configuration>
+                  <bestPractices>true</bestPractices>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+            <configuration>
+              <!-- Each POM gets the values, not the names of the properties. -->
+              <pomElements>
+                <url>expand</url>
+                <licenses>expand</licenses>
+                <developers>expand</developers>
+                <scm>expand</scm>
+              </pomElements>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <deploymentName>Muster ${revision}</deploymentName>
+              <excludeArtifacts>
+                <artifact>muster-benchmarks</artifact>
+                <artifact>muster-deploy</artifact>
+                <artifact>muster-samples</artifact>
+              </excludeArtifacts>
+            </configuration>
           </plugin>
         </plugins>
       </build>

@@ -24,6 +24,16 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
+        <artifactId>muster-cassandra</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-core</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
         <artifactId>muster-crdt</artifactId>
         <version>${revision}</version>
       </dependency>
@@ -35,6 +45,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-membership</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-micrometer</artifactId>
         <version>${revision}</version>
       </dependency>
       <dependency>
@@ -55,6 +70,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-sharding</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-sqlite</artifactId>
         <version>${revision}</version>
       </dependency>
     </dependencies>

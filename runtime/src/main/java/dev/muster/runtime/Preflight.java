@@ -50,6 +50,7 @@ final class Preflight {
         if (journal == JournalUse.NOT_NEEDED) {
             return Hello.Journal.NONE;
         }
+        StoreDrivers.require(settings.storage().store());
         return switch (settings.storage().store()) {
             case SQLITE -> {
                 checkSeedsAreHere(network);

@@ -1,0 +1,36 @@
+package dev.muster.artefacts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.runtime.Node;
+import dev.muster.runtime.StartFailure;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs with the class path that this artefact gives. */
+class OnlySqliteTest {
+    @Test
+    void what_one_node_has_stored_the_next_one_finds(@TempDir Path data) {
+        Node.Builder storing = Node.named("demo").data(data).coordination().durableKeys("*");
+        try (Node node = storing.start()) {
+            node.cells().get("colour", String.class).set("blue");
+            node.counters().get("clicks").increment();
+        }
+
+        try (Node node = storing.start()) {
+            assertThat(node.cells().get("colour", String.class).get()).contains("blue");
+            assertThat(node.counters().get("clicks").value()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void a_node_that_is_set_to_cassandra_names_the_artefact() {
+        Node.Builder storing = Node.named("demo").coordination().cassandra("dc1", "127.0.0.1:9042");
+
+        assertThatThrownBy(storing::start)
+                .isInstanceOf(StartFailure.class)
+                .hasMessageEndingWith("add the dependency dev.muster:muster-cassandra, or set muster.store to sqlite");
+    }
+}
