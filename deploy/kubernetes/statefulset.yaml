@@ -1,0 +1,164 @@
+# Three nodes of the cluster "shop". Replace the name, the image and Cassandra's address; docs/deployment.md has the rest.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: shop
+spec:
+  serviceName: shop-nodes
+  replicas: 3
+  # A node is ready only once it has found the others, so none may wait for its predecessor.
+  podManagementPolicy: Parallel
+  # An update takes one pod at a time, and the next when the new one has been ready for so long. Two of three always serve.
+  updateStrategy:
+    type: RollingUpdate
+  minReadySeconds: 10
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: shop
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: shop
+    spec:
+      # The pause before SIGTERM, and the 90 s that a node may need to hand its entities over.
+      terminationGracePeriodSeconds: 100
+      # Or a service called muster would set MUSTER_PORT=tcp://... and the like in this pod.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      # A machine that is lost with two of three nodes stops the third, too.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: shop
+      containers:
+        - name: node
+          image: registry.example.com/shop:1
+          ports:
+            - name: muster
+              containerPort: 7355
+            - name: web
+              containerPort: 8080
+          env:
+            - name: JDK_JAVA_OPTIONS
+              value: >-
+                -XX:MaxRAMPercentage=60
+                -XX:+UseG1GC
+                -XX:+ExitOnOutOfMemoryError
+                -Ddatastax-java-driver.basic.contact-points.0=cassandra:9042
+                -Ddatastax-java-driver.basic.load-balancing-policy.local-datacenter=datacenter1
+            - name: MUSTER_STORE
+              value: cassandra
+            - name: MUSTER_PROFILE
+              value: lan
+
+            - name: MUSTER_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            - name: MUSTER_PORT
+              value: "7355"
+            - name: MUSTER_DISCOVERY_METHOD
+              value: dns
+            - name: MUSTER_DISCOVERY_DNS_NAME
+              value: shop-nodes
+            # More than half of the replicas.
+            - name: MUSTER_INITIAL_NODES
+              value: "2"
+
+            - name: MUSTER_TLS_KEY_STORE
+              value: /etc/muster/tls/node.p12
+            - name: MUSTER_TLS_TRUST_STORE
+              value: /etc/muster/tls/trust.p12
+            - name: MUSTER_TLS_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: shop-tls
+                  key: password
+
+            # Probes come by the pod's address, kubectl port-forward by loopback, and clients by the name of the service.
+            - name: MUSTER_WEB_HOST
+              value: 0.0.0.0
+            - name: MUSTER_WEB_INSECURE
+              value: "true"
+            - name: MUSTER_WEB_PORT
+              value: "8080"
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: MUSTER_WEB_NAMES
+              value: shop,shop.$(POD_NAMESPACE),shop.$(POD_NAMESPACE).svc,shop.$(POD_NAMESPACE).svc.cluster.local
+            - name: MUSTER_WEB_TOKEN_FILE
+              value: /etc/muster/web/token
+          startupProbe:
+            httpGet:
+              path: /live
+              port: web
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 90
+          # Never /ready: a node that has lost the store or the others is not mended by being killed.
+          livenessProbe:
+            httpGet:
+              path: /live
+              port: web
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /ready
+              port: web
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          # A service goes on sending requests for a moment after a pod was told to end.
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 5
+          # No limit on the processor: a node that is throttled for seconds loses its lease.
+          resources:
+            requests:
+              cpu: "1"
+              memory: 1Gi
+            limits:
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          # Without subPath, under which a file would not follow its secret.
+          volumeMounts:
+            - name: tls
+              mountPath: /etc/muster/tls
+              readOnly: true
+            - name: web
+              mountPath: /etc/muster/web
+              readOnly: true
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: tls
+          secret:
+            secretName: shop-tls
+            defaultMode: 288 # 0440
+        - name: web
+          secret:
+            secretName: shop-web
+            defaultMode: 288
+        - name: tmp
+          emptyDir:
+            sizeLimit: 256Mi

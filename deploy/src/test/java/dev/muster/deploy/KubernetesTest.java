@@ -1,0 +1,158 @@
+package dev.muster.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.Variables;
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.Probe;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.VolumeMount;
+import io.fabric8.kubernetes.api.model.apps.StatefulSetSpec;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class KubernetesTest {
+    private final Manifests manifests = Manifests.read();
+    private final StatefulSetSpec set = manifests.set().getSpec();
+    private final Container container = manifests.container();
+    private final Map<String, String> environment = manifests.environment("10.1.2.3", "secret");
+    private final NodeSettings settings = Variables.read(environment);
+
+    KubernetesTest() throws IOException {}
+
+    @ParameterizedTest(name = "{1}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "readinessProbe:      | readynessProbe:      | readynessProbe",
+                "fieldPath: status    | fieldpath: status    | fieldpath",
+                "value: \"7355\"      | value: 7355          | the types in",
+                "replicas: 3          | replicas: \"3\"      | the types in",
+                "minReadySeconds: 10  | replicas: 3          | Duplicate",
+                "apiVersion: apps/v1  | apiVersion: apps/v2  | apps/v2"
+            })
+    void what_the_api_would_refuse_fails_the_build(String right, String wrong, String complaint) throws IOException {
+        String text = Files.readString(Manifests.FOLDER.resolve("statefulset.yaml"));
+
+        assertThatThrownBy(() -> Manifests.parse(text.replace(right, wrong))).hasMessageContaining(complaint);
+    }
+
+    @Test
+    void a_variable_that_no_node_reads_fails_the_build() {
+        environment.put("MUSTER_TLS_KEYSTORE", "/etc/muster/tls/node.p12");
+
+        assertThatThrownBy(() -> Variables.read(environment)).hasMessageContaining("MUSTER_TLS_KEYSTORE sets nothing");
+    }
+
+    @Test
+    void everything_selects_the_pods() {
+        Map<String, String> labels = set.getTemplate().getMetadata().getLabels();
+
+        assertThat(set.getSelector().getMatchLabels()).isEqualTo(labels);
+        assertThat(budget().getSpec().getSelector().getMatchLabels()).isEqualTo(labels);
+        assertThat(manifests.all(Service.class))
+                .hasSize(2)
+                .allMatch(service -> service.getSpec().getSelector().equals(labels));
+        assertThat(manifests.pod().getTopologySpreadConstraints())
+                .singleElement()
+                .matches(spread -> spread.getLabelSelector().getMatchLabels().equals(labels));
+    }
+
+    @Test
+    void nodes_find_each_other_by_their_addresses_before_they_are_ready() {
+        Service headless = service(settings.network().discovery().dnsName());
+
+        assertThat(set.getServiceName()).isEqualTo(headless.getMetadata().getName());
+        assertThat(headless.getSpec().getClusterIP()).isEqualTo("None");
+        assertThat(headless.getSpec().getPublishNotReadyAddresses()).isTrue();
+        assertThat(set.getPodManagementPolicy()).isEqualTo("Parallel");
+        assertThat(settings.network().address().host()).isEqualTo("10.1.2.3");
+        assertThat(settings.network().address().port()).isEqualTo(targetOf(headless));
+    }
+
+    @Test
+    void more_than_half_of_the_nodes_form_the_cluster_and_stay_through_a_drain() {
+        int half = set.getReplicas() / 2;
+        int staying = set.getReplicas() - budget().getSpec().getMaxUnavailable().getIntVal();
+
+        assertThat(settings.network().discovery().initialNodes()).isBetween(half + 1, staying);
+    }
+
+    @Test
+    void a_node_has_its_ninety_seconds_after_the_pause() {
+        long pause = container.getLifecycle().getPreStop().getSleep().getSeconds();
+
+        assertThat(manifests.pod().getTerminationGracePeriodSeconds() - pause).isGreaterThanOrEqualTo(90);
+    }
+
+    @Test
+    void probes_and_clients_ask_where_the_node_answers() {
+        List<Probe> probes =
+                List.of(container.getStartupProbe(), container.getLivenessProbe(), container.getReadinessProbe());
+
+        assertThat(probes)
+                .extracting(probe -> probe.getHttpGet().getPath())
+                .containsExactly("/live", "/live", "/ready");
+        assertThat(probes)
+                .extracting(probe -> manifests.port(probe.getHttpGet().getPort()))
+                .containsOnly(settings.web().port());
+        assertThat(targetOf(service("shop"))).isEqualTo(settings.web().port());
+        assertThat(settings.web().host()).isEqualTo("0.0.0.0");
+        assertThat(settings.web().names()).contains("shop", "shop.default.svc.cluster.local");
+    }
+
+    @Test
+    void keys_and_token_are_files_that_follow_their_secrets() {
+        assertThat(List.of(
+                        settings.network().tls().keyStore(),
+                        settings.network().tls().trustStore(),
+                        Path.of(environment.get("MUSTER_WEB_TOKEN_FILE"))))
+                .allSatisfy(file -> {
+                    VolumeMount mount = container.getVolumeMounts().stream()
+                            .filter(each -> Path.of(each.getMountPath()).equals(file.getParent()))
+                            .findFirst()
+                            .orElseThrow();
+                    assertThat(mount.getSubPath()).isNull();
+                    assertThat(manifests.pod().getVolumes())
+                            .anyMatch(volume -> volume.getName().equals(mount.getName()) && volume.getSecret() != null);
+                });
+    }
+
+    @Test
+    void the_variables_of_a_service_called_muster_are_turned_off_and_would_change_nothing() {
+        environment.putAll(Map.of(
+                "MUSTER_SERVICE_HOST", "10.96.0.7",
+                "MUSTER_PORT_7355_TCP_PORT", "7355",
+                "MUSTER_NODES_PORT", "tcp://10.96.0.7:7355"));
+
+        assertThat(manifests.pod().getEnableServiceLinks()).isFalse();
+        assertThat(Variables.read(environment).network().address())
+                .isEqualTo(settings.network().address());
+    }
+
+    private int targetOf(Service service) {
+        IntOrString target = service.getSpec().getPorts().get(0).getTargetPort();
+        return manifests.port(target);
+    }
+
+    private Service service(String name) {
+        return manifests.all(Service.class).stream()
+                .filter(service -> service.getMetadata().getName().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private PodDisruptionBudget budget() {
+        return manifests.all(PodDisruptionBudget.class).get(0);
+    }
+}

@@ -1,0 +1,128 @@
+package dev.muster.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.dataformat.yaml.YAMLMapper;
+
+/** What {@code kubectl apply -f deploy/kubernetes} would send, read strictly into the model of the API. */
+record Manifests(List<HasMetadata> resources) {
+    static final Path FOLDER = Path.of("kubernetes");
+
+    private static final Map<String, Class<? extends HasMetadata>> KINDS = Map.of(
+            "apps/v1 StatefulSet", StatefulSet.class,
+            "policy/v1 PodDisruptionBudget", PodDisruptionBudget.class,
+            "v1 Service", Service.class);
+    private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
+
+    static final YAMLMapper YAML = YAMLMapper.builder()
+            .annotationIntrospector(new NoOtherFields())
+            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
+
+    /** The model would keep a field that it does not know. */
+    private static final class NoOtherFields extends JacksonAnnotationIntrospector {
+        @Override
+        public Boolean hasAnySetter(MapperConfig<?> config, Annotated member) {
+            return false;
+        }
+    }
+
+    static Manifests read() throws IOException {
+        List<HasMetadata> resources = new ArrayList<>();
+        try (Stream<Path> files = Files.list(FOLDER)) {
+            for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+                resources.addAll(parse(Files.readString(file)));
+            }
+        }
+        return new Manifests(resources);
+    }
+
+    static List<HasMetadata> parse(String text) {
+        List<JsonNode> documents =
+                YAML.readerFor(JsonNode.class).<JsonNode>readValues(text).readAll();
+        return documents.stream().map(Manifests::resource).toList();
+    }
+
+    static HasMetadata resource(JsonNode written) {
+        String kind = written.path("apiVersion").asString() + " "
+                + written.path("kind").asString();
+        HasMetadata resource = YAML.treeToValue(written, Objects.requireNonNull(KINDS.get(kind), kind));
+        // The model takes a number for a text, and the API does not.
+        assertThat(YAML.readTree(YAML.writeValueAsString(resource)))
+                .as("the types in " + kind)
+                .isEqualTo(written);
+        return resource;
+    }
+
+    <T> List<T> all(Class<T> kind) {
+        return resources.stream().filter(kind::isInstance).map(kind::cast).toList();
+    }
+
+    StatefulSet set() {
+        return all(StatefulSet.class).get(0);
+    }
+
+    PodSpec pod() {
+        return set().getSpec().getTemplate().getSpec();
+    }
+
+    Container container() {
+        return pod().getContainers().get(0);
+    }
+
+    /** The number of a port that is given by its name. */
+    int port(IntOrString name) {
+        return container().getPorts().stream()
+                .filter(port -> port.getName().equals(name.getStrVal()))
+                .findFirst()
+                .orElseThrow()
+                .getContainerPort();
+    }
+
+    /** The variables as a kubelet makes them for a pod in the namespace {@code default}; each value from a secret is {@code secret}. */
+    Map<String, String> environment(String podAddress, String secret) {
+        Map<String, String> fields = Map.of("status.podIP", podAddress, "metadata.namespace", "default");
+        Map<String, String> variables = new LinkedHashMap<>();
+        for (EnvVar variable : container().getEnv()) {
+            String value;
+            if (variable.getValue() != null) {
+                value = REFERENCE
+                        .matcher(variable.getValue())
+                        .replaceAll(name -> Matcher.quoteReplacement(
+                                Objects.requireNonNull(variables.get(name.group(1)), name.group())));
+            } else if (variable.getValueFrom().getSecretKeyRef() != null) {
+                value = secret;
+            } else {
+                value = fields.get(variable.getValueFrom().getFieldRef().getFieldPath());
+            }
+            variables.put(variable.getName(), Objects.requireNonNull(value, variable.getName()));
+        }
+        return variables;
+    }
+}

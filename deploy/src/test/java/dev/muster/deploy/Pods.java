@@ -1,0 +1,116 @@
+package dev.muster.deploy;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.ContainerPort;
+import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.VolumeMount;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs the container of the manifests as processes of this machine. Each pod has a new loopback address, and a hosts file stands for the
+ * headless service. Of the variables only this is changed: ports are free ones, volumes are folders of the test, Cassandra is the build's, and
+ * the pod's address stands for all addresses.
+ */
+final class Pods implements AutoCloseable {
+    static final String SECRET = "not-a-secret-at-all";
+
+    private final Manifests manifests;
+    private final Path folder;
+    private final String cassandra;
+    private final String keyspace = "pods_" + System.currentTimeMillis();
+    private final Map<String, String> freePorts = new HashMap<>();
+    private final List<Pod> running = new CopyOnWriteArrayList<>();
+    private int started;
+
+    record Pod(String address, Process process, Path log) {}
+
+    Pods(Manifests manifests, Path folder, String cassandra) throws IOException {
+        this.manifests = manifests;
+        this.folder = folder;
+        this.cassandra = cassandra;
+        for (ContainerPort port : manifests.container().getPorts()) {
+            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                freePorts.put(port.getContainerPort().toString(), String.valueOf(free.getLocalPort()));
+            }
+        }
+    }
+
+    /** Where the files of a volume go. */
+    Path volume(String name) throws IOException {
+        return Files.createDirectories(folder.resolve(name));
+    }
+
+    String port(IntOrString name) {
+        return freePorts.get(String.valueOf(manifests.port(name)));
+    }
+
+    Pod start() throws IOException {
+        String address = "127.0.73." + ++started;
+        Path log = Files.createDirectories(Path.of("target", "pods")).resolve(address + ".log");
+        ProcessBuilder command = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:MaxRAM=1g",
+                        "-Djdk.net.hosts.file=" + folder.resolve("hosts"),
+                        "-Dmuster.persistence.cassandra.keyspace=" + keyspace,
+                        "-Dmuster.persistence.cassandra.schema=created",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Shop.class.getName())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile());
+        command.environment().clear();
+        manifests
+                .environment(address, SECRET)
+                .forEach((name, value) -> command.environment().put(name, here(value, address)));
+        Pod pod = new Pod(address, command.start(), log);
+        running.add(pod);
+        publish();
+        return pod;
+    }
+
+    /** Sends SIGTERM, and gives the exit code. */
+    int delete(Pod pod) throws IOException, InterruptedException {
+        pod.process().destroy();
+        assertThat(pod.process().waitFor(manifests.pod().getTerminationGracePeriodSeconds(), TimeUnit.SECONDS))
+                .as("the end within the grace period")
+                .isTrue();
+        running.remove(pod);
+        publish();
+        return pod.process().exitValue();
+    }
+
+    @Override
+    public void close() {
+        running.forEach(pod -> pod.process().destroyForcibly().onExit().join());
+    }
+
+    private String here(String value, String address) {
+        for (VolumeMount mount : manifests.container().getVolumeMounts()) {
+            if (value.startsWith(mount.getMountPath() + "/")) {
+                return folder.resolve(mount.getName())
+                        + value.substring(mount.getMountPath().length());
+            }
+        }
+        return freePorts.getOrDefault(value, value).replace("0.0.0.0", address).replace("cassandra:9042", cassandra);
+    }
+
+    private void publish() throws IOException {
+        String service = manifests.set().getSpec().getServiceName();
+        Path next = Files.write(
+                folder.resolve("hosts.next"),
+                running.stream().map(pod -> pod.address() + " " + service).toList());
+        Files.move(next, folder.resolve("hosts"), ATOMIC_MOVE);
+    }
+}

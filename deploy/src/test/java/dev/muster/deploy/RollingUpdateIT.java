@@ -1,0 +1,145 @@
+package dev.muster.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import dev.muster.cassandra.BuildServer;
+import dev.muster.cassandra.CassandraServer;
+import dev.muster.deploy.Pods.Pod;
+import io.fabric8.kubernetes.api.model.HTTPGetAction;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the StatefulSet does in an update, with real processes that have the manifest's variables, probes, keys and store. */
+@Tag("chaos")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "each pod needs a loopback address of its own")
+class RollingUpdateIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final int TILLS = 20;
+
+    private final Manifests manifests = Manifests.read();
+    private final HTTPGetAction readiness =
+            manifests.container().getReadinessProbe().getHttpGet();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    /** The pods to which the service sends requests. */
+    private final List<Pod> endpoints = new CopyOnWriteArrayList<>();
+
+    private final AtomicLong sold = new AtomicLong();
+    private volatile boolean isOver;
+    private String webPort;
+
+    RollingUpdateIT() throws IOException {}
+
+    @Test
+    void all_pods_are_replaced_by_others_at_new_addresses_and_no_request_fails(@TempDir Path folder) throws Exception {
+        CassandraServer.obstacle().ifPresent(reason -> abort(reason));
+        try (Pods pods = new Pods(manifests, folder, BuildServer.find().address())) {
+            webPort = pods.port(readiness.getPort());
+            makeSecrets(pods);
+            List<Pod> former = new ArrayList<>();
+            while (former.size() < manifests.set().getSpec().getReplicas()) {
+                former.add(pods.start());
+            }
+            former.forEach(this::admit);
+            CompletableFuture<Void> load = CompletableFuture.runAsync(this::sell, task -> new Thread(task).start());
+
+            for (Pod pod : former) {
+                endpoints.remove(pod);
+                awaitSales(load); // as in the pause before SIGTERM
+                assertThat(pods.delete(pod)).isEqualTo(143);
+                admit(pods.start());
+                awaitSales(load);
+            }
+            isOver = true;
+            load.join();
+
+            for (Pod pod : endpoints) {
+                assertThat(send(request(pod, "/members").header("Authorization", "Bearer " + Pods.SECRET))
+                                .body())
+                        .isEqualTo("3");
+                assertThat(send(request(pod, "/members")).statusCode()).isEqualTo(401);
+            }
+        } finally {
+            isOver = true;
+        }
+    }
+
+    /** Each answer must be the one after that of the request before: nothing is lost, and nothing counts twice. */
+    private void sell() {
+        for (long sale = 0; !isOver; sale = sold.incrementAndGet()) {
+            List<Pod> ready = List.copyOf(endpoints);
+            Pod pod = ready.get((int) (sale % ready.size()));
+            HttpResponse<String> answer =
+                    send(request(pod, "/tills/" + sale % TILLS).POST(HttpRequest.BodyPublishers.noBody()));
+            assertThat(answer.body()).as("the answer of %s", pod).isEqualTo(String.valueOf(sale / TILLS + 1));
+        }
+    }
+
+    private void awaitSales(CompletableFuture<Void> load) {
+        long before = sold.get();
+        await().atMost(PATIENCE).until(() -> load.isDone() || sold.get() > before + 2 * TILLS);
+        load.getNow(null);
+    }
+
+    private void admit(Pod pod) {
+        await().atMost(PATIENCE)
+                .failFast("see " + pod.log(), () -> !pod.process().isAlive())
+                .ignoreExceptions()
+                .until(() -> send(request(pod, readiness.getPath())).statusCode() == 200);
+        String liveness = manifests.container().getLivenessProbe().getHttpGet().getPath();
+        assertThat(send(request(pod, liveness)).statusCode()).isEqualTo(200);
+        endpoints.add(pod);
+    }
+
+    private HttpRequest.Builder request(Pod pod, String path) {
+        return HttpRequest.newBuilder(URI.create("http://" + pod.address() + ":" + webPort + path))
+                .timeout(PATIENCE);
+    }
+
+    private HttpResponse<String> send(HttpRequest.Builder request) {
+        return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
+                .join();
+    }
+
+    /** A certificate that has signed itself is its own authority. */
+    private static void makeSecrets(Pods pods) throws Exception {
+        Path keys = pods.volume("tls").resolve("node.p12");
+        String keytool =
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+        Process making = new ProcessBuilder(
+                        keytool,
+                        "-genkeypair",
+                        "-keyalg",
+                        "EC",
+                        "-dname",
+                        "CN=shop",
+                        "-keystore",
+                        keys.toString(),
+                        "-storepass",
+                        Pods.SECRET)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        assertThat(making.waitFor()).isZero();
+        Files.copy(keys, keys.resolveSibling("trust.p12"));
+        Files.writeString(pods.volume("web").resolve("token"), Pods.SECRET);
+    }
+}

@@ -1,0 +1,55 @@
+package dev.muster.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.Variables;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SystemdTest {
+    private static final Path ANALYZE = Path.of("/usr/bin/systemd-analyze");
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void systemd_has_nothing_to_say_of_the_unit_but_of_a_wrong_key() throws Exception {
+        assumeTrue(Files.isExecutable(ANALYZE), "there is no " + ANALYZE);
+        String unit = Files.readString(Path.of("systemd", "shop.service"))
+                .replace("/usr/bin/java", System.getProperty("java.home") + "/bin/java");
+
+        assertThat(complaints(unit)).doesNotContain("shop.service");
+        assertThat(complaints(unit.replace("TimeoutStopSec", "TimeoutStop"))).contains("shop.service", "TimeoutStop");
+    }
+
+    @Test
+    void a_node_takes_the_variables_and_is_among_its_seeds() throws Exception {
+        Map<String, String> environment = Files.readAllLines(Path.of("systemd", "shop.env")).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .map(line -> line.replace("\"", "").split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+
+        NodeSettings.Network network = Variables.read(environment).network();
+
+        assertThat(network.tls()).isNotNull();
+        assertThat(network.seeds())
+                .hasSize(3)
+                .contains(network.address().host() + ":" + network.address().port());
+    }
+
+    /** Its exit code is 0 also for a key that it does not know, and it may speak of the machine's own units. */
+    private String complaints(String unit) throws Exception {
+        Path file = Files.writeString(folder.resolve("shop.service"), unit);
+        Process analyze = new ProcessBuilder(ANALYZE.toString(), "verify", file.toString())
+                .redirectErrorStream(true)
+                .start();
+        return new String(analyze.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+}

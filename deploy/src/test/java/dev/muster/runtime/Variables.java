@@ -1,0 +1,37 @@
+package dev.muster.runtime;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.persistence.cassandra.CassandraSettings;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Lets tests of other packages use the reader of a node's settings, which is no API. */
+public final class Variables {
+    private Variables() {}
+
+    /**
+     * The settings of a node with this environment, and with the system properties in its {@code JDK_JAVA_OPTIONS}.
+     *
+     * @throws IllegalArgumentException if they would stop its start
+     */
+    public static NodeSettings read(Map<String, String> environment) {
+        Map<String, String> properties = Arrays.stream(
+                        environment.getOrDefault("JDK_JAVA_OPTIONS", "").split(" "))
+                .filter(option -> option.startsWith("-D"))
+                .map(option -> option.substring(2).split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        Config merged = SettingsReader.ofClassPath()
+                .merge(
+                        ConfigFactory.parseMap(Map.of("muster.cluster-name", "shop")),
+                        ConfigFactory.parseMap(properties),
+                        environment);
+        NodeSettings settings = SettingsReader.read(merged, null);
+        CassandraSettings.from(merged);
+        WithoutEffect.in(settings).forEach(sentence -> {
+            throw new IllegalArgumentException(sentence);
+        });
+        return settings;
+    }
+}
