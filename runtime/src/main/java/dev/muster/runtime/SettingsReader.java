@@ -78,7 +78,7 @@ final class SettingsReader {
     public Config merge(Config builder, Config application, Map<String, String> environment) {
         requireKnown(builder);
         requireKnown(application);
-        Config set = builder.withFallback(application).withFallback(fromEnvironment(environment));
+        Config set = builder.withFallback(application).withFallback(fromEnvironment(environment, builder));
         return plain(set.withFallback(defaults(set)).resolve());
     }
 
@@ -260,7 +260,7 @@ final class SettingsReader {
         return keyStore.isEmpty() ? null : new TlsSettings(Path.of(keyStore), Path.of(trustStore), () -> password);
     }
 
-    private Config fromEnvironment(Map<String, String> environment) {
+    private Config fromEnvironment(Map<String, String> environment, Config builder) {
         SortedMap<String, String> keys = new TreeMap<>();
         known.keySet().forEach(key -> keys.put(variable(key), key));
         WithoutEffect.among(environment, keys.keySet()).forEach(log::warn);
@@ -269,7 +269,8 @@ final class SettingsReader {
             String name = entry.getKey();
             if (name.startsWith(VARIABLE_PREFIX)
                     && !LAUNCHER_VARIABLES.contains(name)
-                    && !isOfService(name, entry.getValue())) {
+                    && !isOfService(name, entry.getValue())
+                    && !isOverridden(name, builder)) {
                 String key = keys.get(name);
                 if (key == null) {
                     throw new IllegalArgumentException("the environment variable " + name
@@ -280,6 +281,13 @@ final class SettingsReader {
             }
         }
         return values;
+    }
+
+    /** Spring Boot reads MUSTER_JOINTIMEOUT and MUSTER_SEEDS_0, too, and gives their values to the builder, which wins anyway. */
+    private static boolean isOverridden(String name, Config builder) {
+        String letters = name.replaceFirst("_[0-9]+_?$", "").replace("_", "");
+        return leaves(builder).keySet().stream()
+                .anyMatch(key -> variable(key).replace("_", "").equals(letters));
     }
 
     private static boolean isOfService(String name, String value) {

@@ -53,6 +53,19 @@ class SettingsReaderTest {
         assertThat(SettingsReader.read(merged, null).network().address().port()).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"MUSTER_DURABLEKEYS", "MUSTER_DURABLE_KEYS_0"})
+    void a_variable_as_spring_boot_spells_it_is_refused_unless_the_builder_sets_its_key(String name) {
+        Config builder = ConfigFactory.parseString("muster.durable-keys = [a]");
+        Map<String, String> environment = Map.of(name, "a");
+
+        assertThat(reader.merge(builder, NOTHING, environment).getStringList("muster.durable-keys"))
+                .containsExactly("a");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> reader.merge(NAME, NOTHING, environment))
+                .withMessageContaining(name + " sets nothing");
+    }
+
     @ParameterizedTest(name = "{0} => listens at {1}:{2}")
     @CsvSource(
             delimiter = '|',
