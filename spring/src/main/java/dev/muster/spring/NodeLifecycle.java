@@ -1,0 +1,85 @@
+package dev.muster.spring;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.Node;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
+
+/** Lets the node leave at its turn when the application closes, and tells the application if the node ends before. */
+final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, DisposableBean {
+    private static final Logger log = OneLineLogger.of(NodeLifecycle.class);
+
+    /** Web servers, message listeners and executors stop before; clients of other systems, which entities may use, have phase 0 or less. */
+    private static final int PHASE = 1024;
+
+    private final Node node;
+    private final ApplicationContext context;
+    private volatile boolean isClosing;
+
+    NodeLifecycle(Node node, ApplicationContext context) {
+        this.node = node;
+        this.context = context;
+        // On a thread of its own, as listeners may block or end the process.
+        CompletionStage<Void> unused = node.system()
+                .getWhenTerminated()
+                .thenRunAsync(this::ended, task -> new Thread(task, "muster-node-end").start());
+    }
+
+    private void ended() {
+        if (!isClosing) {
+            log.error("the node has stopped, and cannot come back in this process; start the process again");
+            AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
+        }
+    }
+
+    /** The graceful shutdown of a web server would wait for open event streams, which never end by themselves. */
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        if (event.getApplicationContext().equals(context)) {
+            isClosing = true;
+            node.pages().close();
+        }
+    }
+
+    /** Before the listener that closes the management server. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    /** The node has started when it was made. */
+    @Override
+    public void start() {}
+
+    /** A node cannot start again, so it goes on while the application is only stopped or paused, as it is between tests. */
+    @Override
+    public void stop() {
+        if (isClosing) {
+            node.close();
+        }
+    }
+
+    /** An application that fails to start destroys its beans, the node after this one, without an event. */
+    @Override
+    public void destroy() {
+        isClosing = true;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return !node.system().whenTerminated().isCompleted();
+    }
+
+    @Override
+    public int getPhase() {
+        return PHASE;
+    }
+}

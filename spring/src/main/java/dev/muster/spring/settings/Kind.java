@@ -1,0 +1,80 @@
+package dev.muster.spring.settings;
+
+import com.typesafe.config.ConfigValue;
+import java.time.Duration;
+import java.time.format.DateTimeParseException;
+import java.util.Locale;
+import java.util.Set;
+import org.springframework.util.unit.DataSize;
+
+/** What a setting takes, as its default tells. */
+enum Kind {
+    LIST("java.util.List<java.lang.String>"),
+    SWITCH("java.lang.Boolean"),
+    WHOLE_NUMBER("java.lang.Integer"),
+    FRACTION("java.lang.Double"),
+    DURATION("java.time.Duration"),
+    SIZE("org.springframework.util.unit.DataSize"),
+    TEXT("java.lang.String");
+
+    private static final Set<String> SWITCHES = Set.of("true", "false", "on", "off");
+
+    private final String javaType;
+
+    Kind(String javaType) {
+        this.javaType = javaType;
+    }
+
+    static Kind of(ConfigValue byDefault) {
+        return switch (byDefault.valueType()) {
+            case LIST -> LIST;
+            case NUMBER -> written(byDefault).contains(".") ? FRACTION : WHOLE_NUMBER;
+            case BOOLEAN, STRING -> ofText(written(byDefault));
+            case OBJECT, NULL -> TEXT;
+        };
+    }
+
+    /** As it stands in its file, where 6.0 is not 6. */
+    static String written(ConfigValue value) {
+        return value.atKey("value").getString("value");
+    }
+
+    private static Kind ofText(String byDefault) {
+        if (SWITCHES.contains(byDefault)) {
+            return SWITCH;
+        } else if (byDefault.matches("[0-9]+ ?(ms|s|m|h|d|(milli)?seconds?|minutes?|hours?)")) {
+            return DURATION;
+        }
+        return byDefault.matches("[0-9]+ ?[KMG]iB") ? SIZE : TEXT;
+    }
+
+    /** The type that an editor offers values for. */
+    String javaType() {
+        return javaType;
+    }
+
+    /** Says in Muster's words what only Boot would understand. All else stays as it is, also a mistake, for which the node has a sentence. */
+    String translate(Object value) {
+        if (Boolean.FALSE.equals(value)) {
+            // YAML makes it of the word off, which for some settings is one of several words.
+            return "off";
+        }
+        String text = value.toString();
+        String upper = text.strip().toUpperCase(Locale.ROOT);
+        if (this == DURATION && upper.startsWith("P")) {
+            return ofIso(text);
+        } else if (this == SIZE && upper.matches("[0-9]{1,9} ?[KMG]B")) {
+            return String.valueOf(DataSize.parse(upper.replace(" ", "")).toBytes());
+        }
+        return text;
+    }
+
+    private static String ofIso(String text) {
+        try {
+            Duration duration = Duration.parse(text.strip());
+            return duration.toMillisPart() == 0 ? duration.toSeconds() + "s" : duration.toMillis() + "ms";
+        } catch (DateTimeParseException | ArithmeticException e) {
+            return text;
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package dev.muster.spring.settings;
+
+import static java.util.Objects.requireNonNullElse;
+
+import com.typesafe.config.Config;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/** Reads the settings of a node, and of Cassandra's driver, from the properties of an application, by Boot's rules for names and for which source wins. */
+public final class NodeProperties {
+    private static final List<String> ROOTS = List.of("muster", "datastax-java-driver");
+
+    /** Those of the driver that have no default, and are often given by the environment. */
+    private static final Map<String, Kind> WITHOUT_DEFAULT = Map.of(
+            "datastax-java-driver.basic.contact-points", Kind.LIST,
+            "datastax-java-driver.basic.load-balancing-policy.local-datacenter", Kind.TEXT,
+            "datastax-java-driver.advanced.auth-provider.class", Kind.TEXT,
+            "datastax-java-driver.advanced.auth-provider.username", Kind.TEXT,
+            "datastax-java-driver.advanced.auth-provider.password", Kind.TEXT);
+
+    /** What Kubernetes puts into MUSTER_PORT for a service that is called muster. */
+    private static final Pattern SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
+
+    private final List<ConfigurationPropertySource> sources = new ArrayList<>();
+    private final Map<ConfigurationPropertyName, Setting> settings = new LinkedHashMap<>();
+    private final PropertySourcesPlaceholdersResolver placeholders;
+
+    private NodeProperties(Environment environment) {
+        placeholders = new PropertySourcesPlaceholdersResolver(environment);
+        Config defaults = Defaults.read();
+        ROOTS.forEach(root -> Defaults.below(root, defaults).forEach((key, value) -> add(key, Kind.of(value))));
+        WITHOUT_DEFAULT.forEach(this::add);
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            // The node itself refuses variables that set nothing, and knows those that only seem to be its own.
+            if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource) {
+                sources.add(source.filter(name -> !isOfService(source.getConfigurationProperty(name))));
+            } else {
+                sources.add(source);
+                addOthersOf(source);
+            }
+        }
+    }
+
+    /** What the application sets, by the keys of the node. Keys that do not exist are among them: it is the node that refuses those. */
+    public static Map<String, Object> of(Environment environment) {
+        return new NodeProperties(environment).read();
+    }
+
+    private void add(String key, Kind kind) {
+        settings.putIfAbsent(ConfigurationPropertyName.adapt(key, '.'), new Setting(key, kind));
+    }
+
+    private static boolean isOfService(@Nullable ConfigurationProperty property) {
+        return property != null
+                && SERVICE_ADDRESS.matcher(property.getValue().toString()).matches();
+    }
+
+    private void addOthersOf(ConfigurationPropertySource source) {
+        if (source instanceof IterableConfigurationPropertySource names) {
+            names.stream()
+                    .filter(name -> ROOTS.stream()
+                            .anyMatch(root -> ConfigurationPropertyName.of(root).isAncestorOf(name)))
+                    .filter(name -> !isEmptyBlock(name, source.getConfigurationProperty(name)))
+                    .forEach(name -> add(keyOf(name), Kind.TEXT));
+        }
+    }
+
+    /** In YAML, a block whose lines are all comments is an empty text. */
+    private boolean isEmptyBlock(ConfigurationPropertyName name, @Nullable ConfigurationProperty property) {
+        return property != null
+                && property.getValue().toString().isEmpty()
+                && settings.keySet().stream().anyMatch(name::isAncestorOf);
+    }
+
+    /** Without the index of a list. */
+    private static String keyOf(ConfigurationPropertyName name) {
+        List<String> elements = new ArrayList<>();
+        for (int i = 0; i < name.getNumberOfElements() && !name.isNumericIndex(i); i++) {
+            elements.add(name.getElement(i, Form.DASHED));
+        }
+        return String.join(".", elements);
+    }
+
+    private Map<String, Object> read() {
+        Map<String, Object> values = new TreeMap<>();
+        settings.forEach((name, setting) -> {
+            Object value = valueOf(name, setting.kind());
+            if (value != null) {
+                values.put(setting.key(), value);
+            }
+        });
+        return values;
+    }
+
+    private @Nullable Object valueOf(ConfigurationPropertyName name, Kind kind) {
+        for (ConfigurationPropertySource source : sources) {
+            ConfigurationProperty property = source.getConfigurationProperty(name);
+            if (property != null && !(kind == Kind.LIST && isOfDriver(name))) {
+                return kind.translate(requireNonNullElse(placeholders.resolvePlaceholders(property.getValue()), ""));
+            } else if (property != null || source.getConfigurationProperty(name.append("[0]")) != null) {
+                return new Binder(List.of(source), placeholders)
+                        .bind(name, Bindable.listOf(String.class))
+                        .orElse(List.of());
+            }
+        }
+        return null;
+    }
+
+    /** The node reads a list of its own from a text, in more ways than Boot does; the driver does not. */
+    private static boolean isOfDriver(ConfigurationPropertyName name) {
+        return !name.getElement(0, Form.DASHED).equals("muster");
+    }
+
+    private record Setting(String key, Kind kind) {}
+}

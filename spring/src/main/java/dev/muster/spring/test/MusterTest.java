@@ -1,0 +1,34 @@
+package dev.muster.spring.test;
+
+import dev.muster.spring.MusterAutoConfiguration;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.test.autoconfigure.OverrideAutoConfiguration;
+import org.springframework.boot.test.context.SpringBootTestContextBootstrapper;
+import org.springframework.test.context.BootstrapWith;
+import org.springframework.test.context.ContextCustomizerFactories;
+import org.springframework.test.context.junit.jupiter.SpringExtension;
+
+/**
+ * A test slice: a {@linkplain AutoConfigureTestNode node of its own} with the entities and the {@link dev.muster.spring.NodeCustomizer}s of the application,
+ * without a web server or other components. Give entities what they need by {@code @MockitoBean} or {@code @Import}.
+ *
+ * <p>Needs {@code spring-boot-starter-test}.
+ */
+@Documented
+@Inherited
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@BootstrapWith(SpringBootTestContextBootstrapper.class)
+@ExtendWith(SpringExtension.class)
+@OverrideAutoConfiguration(enabled = false)
+@ContextCustomizerFactories(Slice.class)
+@ImportAutoConfiguration(MusterAutoConfiguration.class)
+@AutoConfigureTestNode
+public @interface MusterTest {}

@@ -1,0 +1,47 @@
+package dev.muster.spring.test;
+
+import dev.muster.runtime.Node;
+import dev.muster.runtime.Profile;
+import dev.muster.spring.NodeCustomizer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.util.FileSystemUtils;
+
+/** What {@link AutoConfigureTestNode} adds. As an auto-configuration it comes after the customizers of the application. */
+final class TestNode implements NodeCustomizer, DisposableBean {
+    private static final Map<String, Object> ALONE = Map.of(
+            "muster.cluster-name", "test",
+            "muster.discovery.method", "seeds",
+            "muster.downing.strategy", "keep-majority",
+            "muster.store", "sqlite",
+            "muster.tls.key-store", "",
+            "muster.tls.trust-store", "",
+            "muster.web-port", -1,
+            "muster.web-token-file", "");
+
+    private final Path folder;
+
+    TestNode() throws IOException {
+        folder = Files.createTempDirectory("muster-test-");
+    }
+
+    @Override
+    public void customize(Node.Builder node) {
+        node.settings(ALONE)
+                .host("127.0.0.1")
+                .port(0)
+                .bind("", -1)
+                .seeds()
+                .initialNodes(0)
+                .profile(Profile.LOCAL)
+                .data(folder);
+    }
+
+    @Override
+    public void destroy() throws IOException {
+        FileSystemUtils.deleteRecursively(folder);
+    }
+}

@@ -1,0 +1,24 @@
+package dev.muster.spring.web;
+
+import dev.muster.runtime.Node;
+import org.springframework.boot.actuate.autoconfigure.web.ManagementContextConfiguration;
+import org.springframework.boot.actuate.autoconfigure.web.ManagementContextType;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.web.servlet.DispatcherServlet;
+
+/** A management port of its own is for operators, so it serves the pages unless it is told not to. */
+@ManagementContextConfiguration(value = ManagementContextType.CHILD, proxyBeanMethods = false)
+@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+@ConditionalOnClass(DispatcherServlet.class)
+@ConditionalOnBean(Node.class)
+@ConditionalOnBooleanProperty(name = "management.muster.pages.enabled", matchIfMissing = true)
+final class SeparatePortConfiguration {
+    @Bean
+    PagesMapping musterPagesMapping(Node node) {
+        return new PagesMapping(node, path -> false);
+    }
+}

@@ -1,0 +1,60 @@
+package dev.muster.spring.web;
+
+import dev.muster.runtime.Node;
+import java.io.IOException;
+import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.actuate.autoconfigure.web.ManagementContextConfiguration;
+import org.springframework.boot.actuate.autoconfigure.web.ManagementContextType;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.io.Resource;
+import org.springframework.util.AntPathMatcher;
+import org.springframework.util.PathMatcher;
+import org.springframework.web.servlet.DispatcherServlet;
+import org.springframework.web.servlet.HandlerMapping;
+import org.springframework.web.servlet.handler.SimpleUrlHandlerMapping;
+import org.springframework.web.servlet.resource.ResourceHttpRequestHandler;
+
+/** The port of the application may be public, so it serves the pages only if it is told to. */
+@ManagementContextConfiguration(value = ManagementContextType.SAME, proxyBeanMethods = false)
+@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+@ConditionalOnClass(DispatcherServlet.class)
+@ConditionalOnBean(Node.class)
+@ConditionalOnBooleanProperty("management.muster.pages.enabled")
+final class SharedPortConfiguration {
+    private static final PathMatcher PATTERNS = new AntPathMatcher();
+
+    @Bean
+    PagesMapping musterPagesMapping(
+            Node node, @Qualifier("resourceHandlerMapping") ObjectProvider<HandlerMapping> staticFiles) {
+        return new PagesMapping(
+                node,
+                path -> staticFiles.getIfAvailable() instanceof SimpleUrlHandlerMapping files && has(files, path));
+    }
+
+    private static boolean has(SimpleUrlHandlerMapping files, String path) {
+        // The answer must not tell which files there are elsewhere.
+        if (path.contains("..") || path.contains("%")) {
+            return false;
+        }
+        return files.getUrlMap().entrySet().stream()
+                .anyMatch(mapping -> PATTERNS.match(mapping.getKey(), path)
+                        && mapping.getValue() instanceof ResourceHttpRequestHandler handler
+                        && isIn(handler.getLocations(), PATTERNS.extractPathWithinPattern(mapping.getKey(), path)));
+    }
+
+    private static boolean isIn(List<Resource> folders, String file) {
+        return folders.stream().anyMatch(folder -> {
+            try {
+                return folder.createRelative(file).isReadable();
+            } catch (IOException e) {
+                return false;
+            }
+        });
+    }
+}

@@ -1,0 +1,22 @@
+package dev.muster.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.mock.env.MockEnvironment;
+
+class UnaskedCassandraFilterTest {
+    @ParameterizedTest(name = "{0} => {1}")
+    @CsvSource({"muster.store, false", "spring.cassandra.keyspace-name, true"})
+    void boot_opens_a_session_only_for_an_application_that_has_properties_for_one(String property, boolean isOpened) {
+        UnaskedCassandraFilter filter = new UnaskedCassandraFilter();
+        filter.setEnvironment(new MockEnvironment().withProperty(property, "cassandra"));
+
+        String[] configurations = {
+            "org.springframework.boot.autoconfigure.cassandra.CassandraAutoConfiguration", "com.example.Other", null
+        };
+
+        assertThat(filter.match(configurations, null)).containsExactly(isOpened, true, true);
+    }
+}

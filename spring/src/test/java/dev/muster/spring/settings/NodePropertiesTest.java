@@ -1,0 +1,98 @@
+package dev.muster.spring.settings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.core.env.AbstractEnvironment;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.ByteArrayResource;
+
+class NodePropertiesTest {
+    @ParameterizedTest(name = "{0} => {1}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "muster.join-timeout: 5s                    | {muster.join-timeout=5s}",
+                "muster.joinTimeout: 5000                   | {muster.join-timeout=5000}",
+                "muster.join_timeout: PT2M                  | {muster.join-timeout=120s}",
+                "muster.discovery.interval: pt0.5s          | {muster.discovery.interval=500ms}",
+                "muster.join-timeout: Paris                 | {muster.join-timeout=Paris}",
+                "muster.largest-message: 64KB               | {muster.largest-message=65536}",
+                "muster.largest-message: 1 MiB              | {muster.largest-message=1 MiB}",
+                "muster.zone: PT2M                          | {muster.zone=PT2M}",
+                "muster.persistence.sqlite.synchronous: OFF | {muster.persistence.sqlite.synchronous=off}",
+                "muster.insecure: yes                       | {muster.insecure=true}",
+                "muster.port: ${PORT_OF_NODE:7355}          | {muster.port=7355}",
+                "muster: {tls: }                            | {}",
+                "muster.prot: 1                             | {muster.prot=1}",
+                "muster.sedes: [a, b]                       | {muster.sedes=[a, b]}",
+                "server.port: 1                             | {}"
+            })
+    void values_are_read_as_boot_reads_them(String yaml, String expected) throws IOException {
+        assertThat(read(yaml, Map.of())).hasToString(expected);
+    }
+
+    @Test
+    void lists_are_lists_also_for_the_driver_which_reads_none_from_a_text() throws IOException {
+        String yaml = """
+                muster.durableKeys: [a, "b,c"]
+                datastax-java-driver:
+                  basic.contact-points: one:9042, two:9042
+                  advanced.ssl-engine-factory.truststore-path: trust.p12
+                """;
+
+        assertThat(read(yaml, Map.of()))
+                .isEqualTo(Map.of(
+                        "muster.durable-keys", List.of("a", "b,c"),
+                        "datastax-java-driver.basic.contact-points", List.of("one:9042", "two:9042"),
+                        "datastax-java-driver.advanced.ssl-engine-factory.truststore-path", "trust.p12"));
+    }
+
+    @ParameterizedTest(name = "{0}={1} => {2}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "MUSTER_JOIN_TIMEOUT   | 9s  | muster.join-timeout=9s",
+                "MUSTER_JOINTIMEOUT    | 9s  | muster.join-timeout=9s",
+                "MUSTER_DURABLE_KEYS   | x,y | muster.durable-keys=x,y",
+                "MUSTER_DURABLEKEYS_0  | x   | muster.durable-keys=[x]",
+                "MUSTER_DURABLE_KEYS_0 | x   | muster.durable-keys=[x]",
+                "DATASTAX_JAVA_DRIVER_BASIC_CONTACT_POINTS | a:1,b:1 | contact-points=[a:1, b:1]"
+            })
+    void the_environment_wins_over_the_file_in_either_spelling(String name, String value, String expected)
+            throws IOException {
+        Map<String, Object> read = read("muster: {join-timeout: 5s, durable-keys: [a, b]}", Map.of(name, value));
+
+        assertThat(read.toString()).contains(expected);
+    }
+
+    @Test
+    void variables_that_are_no_settings_are_left_to_the_node() throws IOException {
+        Map<String, Object> variables = Map.of("MUSTER_PORT", "tcp://10.0.0.1:7355", "MUSTER_HOME", "/opt/muster");
+
+        assertThat(read("muster.port: 7355", variables)).isEqualTo(Map.of("muster.port", "7355"));
+    }
+
+    private static Map<String, Object> read(String yaml, Map<String, Object> variables) throws IOException {
+        ConfigurableEnvironment environment = new AbstractEnvironment() {};
+        environment
+                .getPropertySources()
+                .addLast(new SystemEnvironmentPropertySource(
+                        StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, variables));
+        new YamlPropertySourceLoader()
+                .load("application.yml", new ByteArrayResource(yaml.getBytes(StandardCharsets.UTF_8)))
+                .forEach(environment.getPropertySources()::addLast);
+        ConfigurationPropertySources.attach(environment);
+        return NodeProperties.of(environment);
+    }
+}

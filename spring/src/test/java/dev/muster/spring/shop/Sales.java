@@ -1,0 +1,21 @@
+package dev.muster.spring.shop;
+
+import dev.muster.runtime.Node;
+import dev.muster.spring.NodeCustomizer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.springframework.stereotype.Component;
+
+/** A component that adds to the node: a consumer, locks, and an event stream among the pages. */
+@Component
+class Sales implements NodeCustomizer {
+    final List<String> carts = new CopyOnWriteArrayList<>();
+
+    @Override
+    public void customize(Node.Builder node) {
+        node.coordination()
+                .consumer("sales", Cart.class, event -> CompletableFuture.completedFuture(carts.add(event.entityId())))
+                .web(-1, routes -> routes.events("/muster/sales", carts::toString));
+    }
+}

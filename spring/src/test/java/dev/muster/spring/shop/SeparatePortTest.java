@@ -1,0 +1,89 @@
+package dev.muster.spring.shop;
+
+import static dev.muster.spring.shop.RunningShop.send;
+import static dev.muster.spring.shop.RunningShop.status;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.datastax.oss.driver.api.core.CqlSession;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+
+class SeparatePortTest {
+    private static final String READINESS = "/actuator/health/readiness";
+
+    private static RunningShop shop;
+
+    @BeforeAll
+    static void start(@TempDir Path data) {
+        shop = RunningShop.start(
+                data,
+                "management.server.port=0",
+                "management.server.address=127.0.0.1",
+                "management.endpoints.web.exposure.include=health,prometheus");
+    }
+
+    @AfterAll
+    static void stop() {
+        shop.close();
+    }
+
+    @Test
+    void the_pages_are_on_the_management_port_and_not_on_that_of_the_application() {
+        assertThat(send(shop.management("/metrics")).body()).contains("muster_lease_seconds");
+        assertThat(status(shop.management("/ready"))).isEqualTo(200);
+        assertThat(status(shop.application("/metrics"))).isEqualTo(404);
+        assertThat(status(shop.application("/muster/sales"))).isEqualTo(404);
+    }
+
+    @Test
+    void a_request_by_a_foreign_name_gets_no_page() throws IOException {
+        URI address = shop.management("/").build().uri();
+        try (Socket socket = new Socket(address.getHost(), address.getPort())) {
+            socket.getOutputStream()
+                    .write("GET /metrics HTTP/1.1\r\nHost: other.example\r\nConnection: close\r\n\r\n"
+                            .getBytes(StandardCharsets.US_ASCII));
+
+            assertThat(socket.getInputStream())
+                    .asString(StandardCharsets.UTF_8)
+                    .startsWith("HTTP/1.1 403")
+                    .contains("muster.web-names")
+                    .doesNotContain("muster_lease_seconds");
+        }
+    }
+
+    @Test
+    void the_application_is_ready_only_while_both_it_and_its_node_are() {
+        AtomicReference<Optional<String>> fault = new AtomicReference<>(Optional.of("not yet"));
+        shop.node().readiness().require("stock", fault::get);
+        assertThat(status(shop.management(READINESS))).isEqualTo(503);
+        assertThat(status(shop.management("/actuator/health/liveness"))).isEqualTo(200);
+
+        AvailabilityChangeEvent.publish(shop.context(), ReadinessState.REFUSING_TRAFFIC);
+        fault.set(Optional.empty());
+        assertThat(status(shop.management(READINESS))).isEqualTo(503);
+
+        AvailabilityChangeEvent.publish(shop.context(), ReadinessState.ACCEPTING_TRAFFIC);
+        assertThat(status(shop.management(READINESS))).isEqualTo(200);
+    }
+
+    @Test
+    void the_driver_that_muster_brings_makes_boot_open_no_session() {
+        assertThat(shop.context().getBeanNamesForType(CqlSession.class)).isEmpty();
+    }
+
+    @Test
+    void the_cluster_has_the_name_of_the_application() {
+        assertThat(shop.node().settings().clusterName()).isEqualTo("shop");
+    }
+}

@@ -1,0 +1,93 @@
+package dev.muster.spring.shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.when;
+
+import dev.muster.crdt.BoundedCounters;
+import dev.muster.crdt.Counters;
+import dev.muster.crdt.Flags;
+import dev.muster.crdt.Maps;
+import dev.muster.crdt.Registers;
+import dev.muster.crdt.Sets;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.EntityRef;
+import dev.muster.spring.Entities;
+import dev.muster.spring.test.MusterTest;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.test.context.TestPropertySource;
+import org.springframework.test.context.bean.override.mockito.MockitoBean;
+
+@MusterTest
+@TestPropertySource(properties = {"muster.initial-nodes=3", "muster.data=target/not-for-tests"})
+class SliceTest {
+    @MockitoBean
+    private Prices prices;
+
+    @Autowired
+    private Entities<Cart> carts;
+
+    @Autowired
+    private Node node;
+
+    @Test
+    void each_entity_is_an_instance_of_its_own_with_the_beans_that_it_asks_for() {
+        when(prices.of("tea")).thenReturn(250L);
+
+        carts.get("ada").await(new Cart.Add("tea"));
+
+        assertThat(carts.get("ada").await(new Cart.Add("tea"))).isEqualTo(500L);
+        assertThat(carts.get("bob").await(new Cart.Add("tea"))).isEqualTo(250L);
+    }
+
+    @Test
+    void one_entity_can_be_a_bean(@Autowired EntityRef<Cart> showcase) {
+        when(prices.of("hat")).thenReturn(7L);
+
+        assertThat(showcase.await(new Cart.Add("hat"))).isEqualTo(7L);
+    }
+
+    @Test
+    void injected_replicated_data_are_those_of_the_node(@Autowired ApplicationContext context) {
+        carts.get("cy").await(new Cart.Add("jam"));
+
+        assertThat(node.counters().get("sold-jam").value()).isEqualTo(1);
+        assertThat(context.getBean(Counters.class).get("sold-jam").value()).isEqualTo(1);
+        assertThat(List.of(Sets.class, Registers.class, Flags.class, Maps.class, BoundedCounters.class))
+                .allSatisfy(type -> assertThat(context.getBeansOfType(type)).hasSize(1));
+    }
+
+    @Test
+    void a_customizer_adds_consumers_and_coordination(@Autowired Sales sales) {
+        carts.get("di").await(new Cart.Add("oil"));
+
+        await().atMost(Duration.ofMinutes(2)).until(() -> sales.carts.contains("di"));
+        assertThat(node.locks().tryAcquire("stocktaking")).isPresent();
+    }
+
+    @Test
+    void the_node_is_alone_whatever_the_application_says_of_its_cluster_and_keeps_its_other_settings() {
+        assertThat(node.membership().members()).hasSize(1);
+        assertThat(node.settings().storage().data().toString()).contains("muster-test-");
+        assertThat(node.settings().hosting().shards()).isEqualTo(8);
+    }
+
+    @Test
+    void other_components_and_auto_configurations_are_left_out(@Autowired ApplicationContext context) {
+        assertThat(context.getBeansOfType(Till.class)).isEmpty();
+        assertThat(context.containsBean("applicationAvailability")).isFalse();
+    }
+
+    @Test
+    void the_node_outlives_a_pause_of_the_context(@Autowired ConfigurableApplicationContext context) {
+        context.stop();
+        context.start();
+
+        assertThat(carts.get("eve").await(new Cart.Add("nothing"))).isZero();
+    }
+}
