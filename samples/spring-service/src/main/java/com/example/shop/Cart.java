@@ -1,0 +1,32 @@
+package com.example.shop;
+
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
+import dev.muster.spring.EntityComponent;
+
+/** What one customer has chosen. */
+@EntityComponent
+public final class Cart extends EventSourcedEntity<Cart, Cart.Total, Cart.Added> {
+    public sealed interface Command<R> extends Request<Cart, R> permits Add, Show {}
+
+    public record Add(String item) implements Command<Total> {}
+
+    public record Show() implements Command<Total> {}
+
+    public record Added(String item, long cents) {}
+
+    public record Total(int items, long cents) {}
+
+    Cart(Prices prices) {
+        super(new Total(0, 0));
+        on(Add.class, add -> prices.has(add.item())
+                ? persist(new Added(add.item(), prices.of(add.item()))).thenReply(total -> total)
+                : reject("there is no such item"));
+        on(Show.class, show -> reply(state()));
+    }
+
+    @Override
+    protected Total apply(Total total, Added event) {
+        return new Total(total.items() + 1, total.cents() + event.cents());
+    }
+}

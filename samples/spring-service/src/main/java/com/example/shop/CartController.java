@@ -1,0 +1,48 @@
+package com.example.shop;
+
+import dev.muster.crdt.Counters;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.spring.Entities;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ProblemDetail;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+
+@RestController
+class CartController {
+    private final Entities<Cart> carts;
+    private final Counters counters;
+
+    CartController(Entities<Cart> carts, Counters counters) {
+        this.carts = carts;
+        this.counters = counters;
+    }
+
+    @PostMapping("/carts/{id}")
+    Cart.Total add(@PathVariable String id, @RequestBody Cart.Add add) {
+        Cart.Total total = carts.get(id).await(add);
+        counters.get("sold").increment();
+        return total;
+    }
+
+    @GetMapping("/carts/{id}")
+    Cart.Total show(@PathVariable String id) {
+        return carts.get(id).await(new Cart.Show());
+    }
+
+    @GetMapping("/sold")
+    long sold() {
+        return counters.get("sold").value();
+    }
+
+    @ExceptionHandler
+    ProblemDetail failed(EntityException failure) {
+        HttpStatus status = failure instanceof RequestRejected ? HttpStatus.CONFLICT : HttpStatus.SERVICE_UNAVAILABLE;
+        return ProblemDetail.forStatusAndDetail(status, failure.getMessage());
+    }
+}
