@@ -7,6 +7,7 @@ import dev.muster.membership.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -106,6 +107,14 @@ public final class Crdts implements Values, AutoCloseable {
      */
     public Presence presence(String topic) {
         return node.presence(topic);
+    }
+
+    /**
+     * The topics in which somebody is present, each with the number of its sessions. For a look now and then: the time that it takes
+     * grows with all keys and sessions.
+     */
+    public SortedMap<String, Integer> presenceTopics() {
+        return node.presenceTopics();
     }
 
     /**

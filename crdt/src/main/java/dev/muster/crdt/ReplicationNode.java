@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -129,6 +130,11 @@ final class ReplicationNode {
     /** See {@code Crdts}. */
     public Presence presence(String topic) {
         return topics.topic(topic);
+    }
+
+    /** See {@code Crdts}. */
+    public SortedMap<String, Integer> presenceTopics() {
+        return topics.sessionsByTopic();
     }
 
     /** See {@code Crdts}. */

@@ -1,6 +1,7 @@
 package dev.muster.crdt.presence;
 
 import dev.muster.crdt.Presence;
+import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
@@ -11,7 +12,10 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -20,6 +24,9 @@ import java.util.function.LongSupplier;
  * of an owner that is gone are removed when the replicator retires it.
  */
 public final class Topics implements MembershipFollower {
+    /** Comes before every key that there can be. */
+    private static final Key FIRST = new Key(String.valueOf(Key.DIVIDER), Key.Type.COUNTER);
+
     private final NodeId self;
     private final Store store;
     private final Watching watching;
@@ -49,6 +56,28 @@ public final class Topics implements MembershipFollower {
     public Presence topic(String name) {
         Store.requireKey(name);
         return topics.get(name, n -> new Topic(store.slot(new Key(n, Key.Type.PRESENCE)), store, this));
+    }
+
+    /** How many sessions are shown in each topic that has any. Looks at every key of the store, but decodes no session. */
+    public SortedMap<String, Integer> sessionsByTopic() {
+        List<byte[]> owners = shown.stream().map(PresenceElement::prefix).toList();
+        SortedMap<String, Integer> counts = new TreeMap<>();
+        for (int shard = 0; shard < Key.SHARDS; shard++) {
+            store.shard(shard).forEachKeyFrom(FIRST, written -> {
+                int count = written.key().type() == Key.Type.PRESENCE ? count(written, owners) : 0;
+                if (count > 0) {
+                    counts.put(written.key().name(), count);
+                }
+                return true;
+            });
+        }
+        return counts;
+    }
+
+    private static int count(DotStore written, List<byte[]> owners) {
+        int[] count = {0};
+        owners.forEach(owner -> written.forEachStartingWith(owner, session -> count[0]++));
+        return count[0];
     }
 
     Watching watching() {

@@ -77,6 +77,20 @@ class TopicsTest {
     }
 
     @Test
+    void topics_are_listed_with_the_sessions_that_are_shown() {
+        here.topics.topic("empty").join("eve", Map.of()).close();
+        here.topics.topic("\u0001").join("bob", Map.of()).update(Map.of("status", "away"));
+        there.room.join("ann", Map.of());
+        there.room.join("ann", Map.of());
+        sync();
+
+        assertThat(here.topics.sessionsByTopic()).isEqualTo(Map.of("\u0001", 1));
+        here.topics.changed(nanos[0], new MembershipEvent.Joined(there.id));
+
+        assertThat(here.topics.sessionsByTopic()).isEqualTo(Map.of("\u0001", 1, "room", 2));
+    }
+
+    @Test
     void diffs_tell_who_came_changed_and_left_and_why() {
         here.topics.changed(nanos[0], new MembershipEvent.Joined(there.id));
         here.room.join("bob", Map.of());
