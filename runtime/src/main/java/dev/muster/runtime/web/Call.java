@@ -135,7 +135,12 @@ final class Call {
     /** Begins an answer that goes on until the result is closed. */
     OutputStream stream(String mediaType) throws IOException {
         headers.put("Content-Type", mediaType);
-        return exchange.respond(200, headers, Exchange.STREAM);
+        headers.put("X-Accel-Buffering", "no"); // or nginx holds events back until its buffer is full
+        OutputStream out = exchange.respond(200, headers, Exchange.STREAM);
+        Token token = Objects.requireNonNull(route).token();
+        return token == null
+                ? out
+                : new GuardedStream(out, token, exchange.header("Authorization").orElse(""));
     }
 
     private Optional<WebResponse> refusal(Routes.Match match) {

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -45,6 +47,7 @@ public final class EventStream {
     private final Outbox present = new Outbox(QUEUED_FRAMES);
 
     private final AtomicInteger admitted = new AtomicInteger();
+    private final AtomicBoolean isRefreshing = new AtomicBoolean();
     private final AtomicLong cutOff = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
     private @Nullable String lastSnapshot;
@@ -135,10 +138,16 @@ public final class EventStream {
         }
     }
 
-    /** Looks whether the snapshot has changed, and tells the clients if so; called some times a second. */
-    void refresh() {
-        if (!clients.isEmpty()) {
-            sample();
+    /** Has {@code sampler} look whether the snapshot has changed, and tell the clients if so; called some times a second. */
+    void refresh(Executor sampler) {
+        if (!clients.isEmpty() && isRefreshing.compareAndSet(false, true)) {
+            sampler.execute(() -> {
+                try {
+                    sample();
+                } finally {
+                    isRefreshing.set(false);
+                }
+            });
         }
     }
 

@@ -67,11 +67,11 @@ record HostPolicy(HostName host, List<HostName> names) {
         }
     }
 
-    /** The content security policy: nothing from elsewhere, and connections only to nodes on the same host. */
+    /** The content security policy: nothing from elsewhere, and connections and frames only to nodes on the same host. */
     String contentSecurityPolicy() {
         String bound = "http://" + host.inUri() + ":*";
         String peers = host.isLoopback() ? "http://127.0.0.1:* http://localhost:* " + bound : bound;
-        return "default-src 'self'; connect-src 'self' " + peers + "; " + NOTHING_ELSE;
+        return "default-src 'self'; connect-src 'self' " + peers + "; frame-src 'self' " + peers + "; " + NOTHING_ELSE;
     }
 
     private static HostName nameIn(String hostHeader) {

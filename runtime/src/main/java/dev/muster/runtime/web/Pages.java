@@ -2,6 +2,7 @@ package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -17,15 +18,19 @@ public final class Pages implements AutoCloseable {
     private static final long REFRESH_MILLIS = 200;
 
     private final Routes routes;
-    /** A thread for those who do not read, and one for each event stream: a snapshot that takes long holds up nobody else. */
-    private final ScheduledExecutorService ticker;
+    private final ScheduledExecutorService ticker =
+            Executors.newSingleThreadScheduledExecutor(daemon("muster-web-ticker"));
+
+    /** At most a thread for each stream to which somebody listens: a snapshot that takes long holds up nobody else. */
+    private final ExecutorService samplers = Executors.newCachedThreadPool(daemon("muster-web-snapshot"));
 
     /** Begins to look after the event streams of {@code routes}, which must not change any more. */
     public Pages(Routes routes) {
         this.routes = routes;
-        this.ticker = Executors.newScheduledThreadPool(1 + routes.streams().size(), daemon("muster-web-ticker"));
-        tick(() -> routes.streams().forEach(stream -> stream.cutOffStalled(System.nanoTime())));
-        routes.streams().forEach(stream -> tick(stream::refresh));
+        tick(() -> routes.streams().forEach(stream -> {
+            stream.cutOffStalled(System.nanoTime());
+            stream.refresh(samplers);
+        }));
     }
 
     /**
@@ -44,6 +49,7 @@ public final class Pages implements AutoCloseable {
     @Override
     public void close() {
         ticker.shutdownNow();
+        samplers.shutdownNow();
         routes.streams().forEach(EventStream::close);
     }
 
@@ -54,7 +60,9 @@ public final class Pages implements AutoCloseable {
             try {
                 task.run();
             } catch (RuntimeException e) {
-                log.warn("cannot look after the event streams", e);
+                if (!ticker.isShutdown()) {
+                    log.warn("cannot look after the event streams", e);
+                }
             }
         };
         ticker.scheduleWithFixedDelay(guarded, REFRESH_MILLIS, REFRESH_MILLIS, TimeUnit.MILLISECONDS);

@@ -1,44 +1,67 @@
 package dev.muster.runtime.web;
 
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads that read requests. The JDK's server gives one to each request that has begun, also to one of which no more comes; where others
- * wait for a thread, those that have read for longest make way.
+ * The threads that read requests. The JDK's server gives one to each request that has begun, also to one of which no more comes. So a request
+ * that finds no idle thread gets a new one, up to {@value #THREADS}; where others wait for a thread, those that have read for longest make way.
  */
 final class RequestReaders implements Executor {
-    static final int THREADS = 64;
+    static final int THREADS = 512;
 
     /** How long a request may take to arrive while others wait; else {@code sun.net.httpserver.maxReqTime} counts. */
     static final long CROWDED_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final int WAITING_REQUESTS = 256;
+    static final int WAITING_REQUESTS = 256;
 
+    private final Waiting waiting = new Waiting();
     private final ThreadPoolExecutor threads;
     private final Map<Thread, Long> reading = new ConcurrentHashMap<>();
 
+    /** Takes only what an idle thread takes at once, as a pool starts a further thread only when its queue refuses. */
+    private static final class Waiting extends LinkedTransferQueue<Runnable> {
+        @Override
+        public boolean offer(Runnable request) {
+            return tryTransfer(request);
+        }
+    }
+
     RequestReaders(ThreadFactory factory) {
-        threads = new ThreadPoolExecutor(
-                THREADS, THREADS, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_REQUESTS), factory);
-        threads.allowCoreThreadTimeOut(true);
+        threads = new ThreadPoolExecutor(0, THREADS, 10, TimeUnit.SECONDS, waiting, factory, this::await);
+    }
+
+    /** All threads are taken. */
+    private void await(Runnable request, ThreadPoolExecutor pool) {
+        if (pool.isShutdown() || waiting.size() >= WAITING_REQUESTS) {
+            throw new RejectedExecutionException("too many requests wait to be read");
+        }
+        waiting.put(request);
     }
 
     @Override
     public void execute(Runnable exchange) {
-        threads.execute(() -> {
-            reading.put(Thread.currentThread(), System.nanoTime());
-            try {
-                exchange.run();
-            } finally {
-                hasRead();
-            }
-        });
+        try {
+            threads.execute(() -> read(exchange));
+        } catch (OutOfMemoryError noThread) {
+            // An error would end the server's only thread that accepts; after an exception it closes one connection.
+            throw new RejectedExecutionException("the process may start no further thread", noThread);
+        }
+    }
+
+    private void read(Runnable exchange) {
+        reading.put(Thread.currentThread(), System.nanoTime());
+        try {
+            exchange.run();
+        } finally {
+            hasRead();
+        }
     }
 
     /** The request of this thread is here; from now on it is not interrupted. */
@@ -48,7 +71,7 @@ final class RequestReaders implements Executor {
 
     /** An interrupt closes the connection that a thread reads from. */
     void makeWay(long nowNanos) {
-        if (threads.getQueue().isEmpty()) {
+        if (waiting.isEmpty()) {
             return;
         }
         for (Thread thread : reading.keySet()) {

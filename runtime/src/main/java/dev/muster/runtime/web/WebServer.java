@@ -36,12 +36,15 @@ public final class WebServer implements AutoCloseable {
     private static final int THREADS = 16;
     private static final int WAITING_REQUESTS = 256;
 
+    /** A connection for which there is no room is tried again by its client only after a second. */
+    private static final int BACKLOG = 1024;
+
     static {
         // The JDK's server waits forever for the rest of a request, with one of our threads, unless it is told
         // otherwise.
-        if (System.getProperty("sun.net.httpserver.maxReqTime") == null) {
-            System.setProperty("sun.net.httpserver.maxReqTime", "10");
-        }
+        System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", "10");
+        // It writes head and body one after the other, and the body would wait 40 ms for a delayed acknowledgement.
+        System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
     }
 
     private final HttpServer server;
@@ -83,7 +86,7 @@ public final class WebServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static WebServer start(String host, int port, List<String> names, Routes routes) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(host, port), 128);
+        HttpServer server = HttpServer.create(new InetSocketAddress(host, port), BACKLOG);
         WebServer web = new WebServer(server, HostPolicy.of(host, names), routes);
         server.setExecutor(web.readers);
         server.createContext("/", web::serve);

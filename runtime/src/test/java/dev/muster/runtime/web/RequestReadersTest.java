@@ -1,10 +1,12 @@
 package dev.muster.runtime.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +32,32 @@ class RequestReadersTest {
         } catch (InterruptedException madeWay) {
             cutOff.incrementAndGet();
         }
+    }
+
+    @Test
+    void beside_two_hundred_that_never_arrive_a_request_is_read_without_anybody_making_way() throws Exception {
+        for (int i = 0; i < 200; i++) {
+            readers.execute(this::readForever);
+        }
+        CountDownLatch next = new CountDownLatch(1);
+
+        readers.execute(next::countDown);
+
+        assertThat(next.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(cutOff).hasValue(0);
+    }
+
+    @Test
+    void a_request_is_refused_when_too_many_wait_or_no_thread_can_be_had() {
+        for (int i = 0; i < RequestReaders.THREADS + RequestReaders.WAITING_REQUESTS; i++) {
+            readers.execute(this::readForever);
+        }
+        RequestReaders threadless = new RequestReaders(task -> {
+            throw new OutOfMemoryError("unable to create native thread");
+        });
+
+        assertThatThrownBy(() -> readers.execute(() -> {})).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> threadless.execute(() -> {})).isInstanceOf(RejectedExecutionException.class);
     }
 
     @Test

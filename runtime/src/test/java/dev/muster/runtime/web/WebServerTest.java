@@ -207,7 +207,7 @@ class WebServerTest {
     void requests_of_which_no_more_comes_make_way(String half) throws Exception {
         List<Socket> halves = new ArrayList<>();
         try {
-            for (int i = 0; i < 2 * RequestReaders.THREADS; i++) {
+            for (int i = 0; i < RequestReaders.THREADS + RequestReaders.WAITING_REQUESTS / 2; i++) {
                 Socket socket = connect();
                 halves.add(socket);
                 socket.getOutputStream().write(half.getBytes(StandardCharsets.US_ASCII));
