@@ -11,6 +11,7 @@ import dev.muster.sharding.entity.Rebuilds;
 import dev.muster.sharding.entity.References;
 import dev.muster.sharding.entity.StoredLedger;
 import dev.muster.sharding.entity.StuckWorkflows;
+import dev.muster.sharding.inspection.StoredTypes;
 import dev.muster.sharding.ledger.RetentionReader;
 import dev.muster.sharding.routing.Region;
 import dev.muster.sharding.routing.ShardedRef;
@@ -93,6 +94,7 @@ public final class Sharding implements AutoCloseable {
                     RetentionReader.read(system.settings().config()),
                     rebuilds);
             regions.put(type.type(), node.host(hosting, settings));
+            StoredTypes.of(system).add(hosting);
         }
         node.coordinateOthers(settings);
         if (!types.isEmpty()) {

@@ -61,7 +61,7 @@ public final class CassandraEventLog implements EventLog {
                                         .statefulMapConcat(() -> firstTimesAfter(start))));
     }
 
-    private static CompletableFuture<LogPlace> start(StoreIdentity store, EventOffset after) {
+    static CompletableFuture<LogPlace> start(StoreIdentity store, EventOffset after) {
         if (after.equals(EventOffset.START)) {
             return completedFuture(new LogPlace(store.identity(), store.madeSecond(), "", 0));
         }
@@ -84,7 +84,7 @@ public final class CassandraEventLog implements EventLog {
     }
 
     /** The events; a gap in place of those that were deleted; nothing if they were never stored. */
-    private CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, Told told) {
+    CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, Told told) {
         List<PersistentRepr> found = new ArrayList<>();
         Replay replay = new Replay(session, serialization, told.persistenceId(), Long.MAX_VALUE, found::add);
         FencedLog log =

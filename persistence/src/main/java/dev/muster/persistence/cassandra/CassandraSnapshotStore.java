@@ -27,9 +27,8 @@ import scala.concurrent.Future;
  */
 public final class CassandraSnapshotStore extends SnapshotStore {
     private static final String RANGE = " WHERE persistence_id = ? AND sequence_nr >= ? AND sequence_nr <= ?";
-    private static final String SNAPSHOTS =
-            "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload,"
-                    + " metadata_serializer_id, metadata_manifest, metadata FROM ${keyspace}.snapshot" + RANGE;
+    static final String SNAPSHOTS = "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload,"
+            + " metadata_serializer_id, metadata_manifest, metadata FROM ${keyspace}.snapshot" + RANGE;
     private static final String TIMES = "SELECT sequence_nr, timestamp FROM ${keyspace}.snapshot" + RANGE;
     private static final String SAVE = "INSERT INTO ${keyspace}.snapshot (persistence_id, sequence_nr, timestamp,"
             + " serializer_id, serializer_manifest, payload, metadata_serializer_id, metadata_manifest, metadata)"
@@ -86,7 +85,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
             AsyncResultSet page, String persistenceId, SnapshotSelectionCriteria criteria) {
         for (Row row : page.currentPage()) {
             if (isAtTime(row, criteria)) {
-                return completedFuture(Optional.of(selected(persistenceId, row)));
+                return completedFuture(Optional.of(selected(serialization, persistenceId, row)));
             }
         }
         return page.hasMorePages()
@@ -127,7 +126,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
                 : completedFuture(true));
     }
 
-    private SelectedSnapshot selected(String persistenceId, Row row) {
+    static SelectedSnapshot selected(Serialization serialization, String persistenceId, Row row) {
         SnapshotMetadata metadata =
                 new SnapshotMetadata(persistenceId, row.getLong("sequence_nr"), row.getLong("timestamp"));
         Object snapshot =

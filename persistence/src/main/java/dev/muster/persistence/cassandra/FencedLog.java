@@ -114,18 +114,22 @@ final class FencedLog {
 
     /** Up to which sequence number events are deleted, as the last partition says; looks from the one with an event on. */
     CompletableFuture<Long> deletedTo(long sequenceNr) {
-        return search(sequenceNr).thenCompose(this::lastFrom).thenApply(Head::deletedTo);
+        return last(sequenceNr).thenApply(found -> found.head().deletedTo());
     }
 
-    private CompletableFuture<Head> lastFrom(Tail known) {
+    /** The last partition as it is stored, without its fence; looks from the one with an event on. */
+    CompletableFuture<Tail> last(long sequenceNr) {
+        return search(sequenceNr).thenCompose(this::lastFrom);
+    }
+
+    private CompletableFuture<Tail> lastFrom(Tail known) {
         if (!isFull(known.number(), known.head())) {
-            return completedFuture(known.head());
+            return completedFuture(known);
         }
         long next = known.highest() / partitionEvents;
         return partitions
                 .read(place(next))
-                .thenCompose(
-                        head -> head.equals(Head.NONE) ? completedFuture(known.head()) : lastFrom(Tail.of(next, head)));
+                .thenCompose(head -> head.equals(Head.NONE) ? completedFuture(known) : lastFrom(Tail.of(next, head)));
     }
 
     /**

@@ -126,6 +126,12 @@ final class EventTable {
     static void replay(Statements statements, Serialization serialization, Range range, Consumer<PersistentRepr> into)
             throws SQLException {
         requireNewestSnapshot(statements, range);
+        feed(statements, serialization, range, into);
+    }
+
+    /** The same for those that are there, whatever is deleted. */
+    static void feed(Statements statements, Serialization serialization, Range range, Consumer<PersistentRepr> into)
+            throws SQLException {
         try (ResultSet rows = statements.query(
                 // The limit keeps SQLite from leaving out the order of the inner query, which the outer one follows row
                 // by row.

@@ -38,7 +38,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return ScalaFutures.of(store.read(statements -> load(statements, persistenceId, criteria)));
+        return ScalaFutures.of(store.read(statements -> load(statements, serialization, persistenceId, criteria)));
     }
 
     @Override
@@ -83,8 +83,12 @@ public final class SqliteSnapshotStore extends SnapshotStore {
                 criteria.maxTimestamp()));
     }
 
-    private Optional<SelectedSnapshot> load(
-            Statements statements, String persistenceId, SnapshotSelectionCriteria criteria) throws SQLException {
+    static Optional<SelectedSnapshot> load(
+            Statements statements,
+            Serialization serialization,
+            String persistenceId,
+            SnapshotSelectionCriteria criteria)
+            throws SQLException {
         try (ResultSet row = statements.query(
                 "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload, metadata_serializer_id,"
                         + " metadata_manifest, metadata FROM snapshot WHERE " + SELECTION
@@ -94,11 +98,12 @@ public final class SqliteSnapshotStore extends SnapshotStore {
                 criteria.maxSequenceNr(),
                 criteria.minTimestamp(),
                 criteria.maxTimestamp())) {
-            return row.next() ? Optional.of(selected(persistenceId, row)) : Optional.empty();
+            return row.next() ? Optional.of(selected(serialization, persistenceId, row)) : Optional.empty();
         }
     }
 
-    private SelectedSnapshot selected(String persistenceId, ResultSet row) throws SQLException {
+    private static SelectedSnapshot selected(Serialization serialization, String persistenceId, ResultSet row)
+            throws SQLException {
         SnapshotMetadata metadata = new SnapshotMetadata(persistenceId, row.getLong(1), row.getLong(2));
         Object snapshot = Objects.requireNonNull(Encoded.read(serialization, row, 3), "snapshot");
         Object extra = Encoded.read(serialization, row, 6);

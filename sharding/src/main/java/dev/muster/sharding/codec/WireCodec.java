@@ -163,7 +163,7 @@ public final class WireCodec {
     }
 
     /** An encoded value as a tree, to look into it without its types. */
-    static JsonNode tree(byte[] bytes) {
+    public static JsonNode tree(byte[] bytes) {
         try {
             return MAPPER.readTree(bytes);
         } catch (IOException failure) {

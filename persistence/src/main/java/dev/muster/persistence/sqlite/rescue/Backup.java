@@ -6,9 +6,10 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.function.Function;
 
 /** Copies a journal that may be in use. */
-final class Backup {
+public final class Backup {
     private Backup() {}
 
     /**
@@ -18,6 +19,27 @@ final class Backup {
      * @throws IllegalArgumentException if there is nothing to copy, or no place for it; then nothing is made
      */
     static Inspection make(Path journal, Path copy) {
+        return make(journal, copy, failed -> Inspection.unreadable(journal, failed));
+    }
+
+    /**
+     * The same in a process that has the journal open. There only SQLite may open the file, also to explain a failure: whoever closes it gives up the locks of
+     * the whole process.
+     *
+     * @return what the copy has, for people
+     * @throws IllegalArgumentException if there is nothing to copy, or no place for it; then nothing is made
+     */
+    public static String ofServed(Path journal, Path copy) {
+        return make(
+                        journal,
+                        copy,
+                        failed -> new IllegalArgumentException(
+                                "[" + journal + "] cannot be copied: " + failed.getMessage(), failed))
+                .counts();
+    }
+
+    private static Inspection make(
+            Path journal, Path copy, Function<SQLException, IllegalArgumentException> explained) {
         ReadOnly.requireContent(journal);
         try (NewFile file = new NewFile(copy, journal)) {
             vacuum(journal, file.partial());
@@ -33,13 +55,15 @@ final class Backup {
             }
             file.keep();
             return made;
+        } catch (SQLException failed) {
+            throw explained.apply(failed);
         } catch (IOException failed) {
             throw new IllegalArgumentException("[" + copy + "] cannot be written: " + failed.getMessage(), failed);
         }
     }
 
     /** SQLite's own backup begins anew with each commit of another process, and would not end on a busy file. */
-    private static void vacuum(Path journal, Path copy) {
+    private static void vacuum(Path journal, Path copy) throws SQLException {
         try (Connection connection = ReadOnly.open(journal);
                 Statement statement = connection.createStatement()) {
             Inspection.requireOurs(journal, statement);
@@ -47,8 +71,6 @@ final class Backup {
                 vacuum.setString(1, copy.toString());
                 vacuum.execute();
             }
-        } catch (SQLException failed) {
-            throw Inspection.unreadable(journal, failed);
         }
     }
 }

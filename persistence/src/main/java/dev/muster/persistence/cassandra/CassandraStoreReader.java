@@ -1,0 +1,150 @@
+package dev.muster.persistence.cassandra;
+
+import com.datastax.oss.driver.api.core.cql.Row;
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import dev.muster.persistence.cassandra.EventIndex.Told;
+import dev.muster.persistence.cassandra.FencedLog.Fencing;
+import dev.muster.persistence.cassandra.FencedLog.Tail;
+import dev.muster.persistence.reading.StoreReader;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/** Reads the tables by plain queries. The log of a type is followed as by any other reader: see {@link Follower}. */
+public final class CassandraStoreReader extends StoreReader {
+    private static final String STATE = "SELECT revision, timestamp, serializer_id, serializer_manifest, payload"
+            + " FROM ${keyspace}.state WHERE persistence_id = ?";
+
+    private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
+
+    /** A page ends with the write that makes it so long, or is read at so late a time. */
+    private static final int PAGE_EVENTS = 100;
+
+    private static final Duration PAGE_TIME = Duration.ofSeconds(3);
+
+    private final ExtendedActorSystem system;
+    private final Serialization serialization;
+    private final CassandraSession session;
+    private final Partitions partitions;
+
+    /** Uses the session of the actor system. */
+    public CassandraStoreReader(ExtendedActorSystem system) {
+        this.system = system;
+        this.serialization = SerializationExtension.get(system);
+        this.session = CassandraSession.of(system);
+        this.partitions = new CassandraPartitions(session);
+    }
+
+    @Override
+    public Optional<State> state(String persistenceId) {
+        Row row = await(session.bind(STATE, persistenceId).thenCompose(session::read))
+                .one();
+        if (row == null) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(EncodedColumns.read(row, "serializer_id").decoded(serialization))
+                .map(value ->
+                        new State(row.getLong("revision"), Instant.ofEpochMilli(row.getLong("timestamp")), value));
+    }
+
+    @Override
+    public Optional<SelectedSnapshot> snapshot(String persistenceId) {
+        Row row = await(session.bind(CassandraSnapshotStore.SNAPSHOTS, persistenceId, 0L, Long.MAX_VALUE)
+                        .thenCompose(query -> session.read(query.setPageSize(1))))
+                .one();
+        return Optional.ofNullable(row)
+                .map(newest -> CassandraSnapshotStore.selected(serialization, persistenceId, newest));
+    }
+
+    /** The head does not say it where events are added without the fence. */
+    @Override
+    public long highest(String persistenceId) {
+        Tail last = await(log(persistenceId).last(1));
+        return Math.max(
+                last.highest(), await(partitions.lastEvent(new Partitions.Place(persistenceId, last.number()))));
+    }
+
+    @Override
+    public void replay(String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into) {
+        FencedLog log = log(persistenceId);
+        Tail last = await(log.last(fromSequenceNr));
+        long from = Math.max(fromSequenceNr, last.head().deletedTo() + 1);
+        Replay replay = new Replay(session, serialization, persistenceId, Long.MAX_VALUE, inTime(into));
+        await(replay.run(await(log.partitionWith(from)), last.number(), from, toSequenceNr));
+    }
+
+    private FencedLog log(String persistenceId) {
+        long partitionEvents = await(session.store()).partitionEvents();
+        return new FencedLog(persistenceId, partitions, partitionEvents, Fencing.EVERY_WRITE, () -> {});
+    }
+
+    @Override
+    public EventOffset offsetAt(Instant time) {
+        StoreIdentity store = await(session.store());
+        return before(store, Math.max(store.madeSecond(), time.getEpochSecond()));
+    }
+
+    /** Waits for the end of the present second. It never begins in the future, where it would close seconds that writers still need. */
+    @Override
+    public Page events(String entityType, EventOffset after) {
+        if (!system.settings().config().hasPath(EVENT_LOG)) {
+            throw new IllegalStateException("the events of a type cannot be read, as " + EVENT_LOG + " is null");
+        }
+        StoreIdentity store = await(session.store());
+        LogPlace start = await(CassandraEventLog.start(store, after));
+        long present = Instant.now().getEpochSecond();
+        if (start.second() > present) {
+            return new Page(List.of(), after, false);
+        }
+        long endNanos = System.nanoTime() + PAGE_TIME.toNanos();
+        CassandraEventLog log = new CassandraEventLog(system);
+        Follower follower = new Follower(new EventIndexTables(session), Clock.SYSTEM, entityType, Slices.ALL);
+        List<EntityEvent<Object>> events = new ArrayList<>();
+        Follower.Place at = follower.from(start.second());
+        while (at.next() <= present) {
+            Follower.Step step = await(follower.next(at));
+            for (Told told : step.told()) {
+                if (isAfter(told, start)) {
+                    events.addAll(await(log.read(store, told)));
+                    if (events.size() >= PAGE_EVENTS || System.nanoTime() - endNanos >= 0) {
+                        return new Page(since(start, events), told.offset(store, told.last()), true);
+                    }
+                }
+            }
+            at = step.place();
+            if (at.next() > start.second() && System.nanoTime() - endNanos >= 0) {
+                break;
+            }
+        }
+        return new Page(since(start, events), before(store, at.next()), at.next() <= present);
+    }
+
+    private static boolean isAfter(Told told, LogPlace start) {
+        return !told.isBefore(start) && !isGiven(told.persistenceId(), told.last(), start);
+    }
+
+    private static boolean isGiven(String persistenceId, long sequenceNr, LogPlace start) {
+        return persistenceId.equals(start.persistenceId()) && sequenceNr <= start.sequenceNr();
+    }
+
+    /** The offset may point into a write. */
+    private static List<EntityEvent<Object>> since(LogPlace start, List<EntityEvent<Object>> events) {
+        return events.stream()
+                .filter(event -> !isGiven(event.persistenceId(), event.sequenceNr(), start))
+                .toList();
+    }
+
+    private static EventOffset before(StoreIdentity store, long second) {
+        return new LogPlace(store.identity(), second, "", 0).offset();
+    }
+}

@@ -1,0 +1,100 @@
+package dev.muster.persistence.reading;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+
+/**
+ * Reads what entities have stored, beside their owners: it takes no fence, and leaves no trace of an id that it was asked for.
+ *
+ * <p>For one thread and one task. Calls block; they fail with {@link IllegalStateException} when the store does, or when {@link #PATIENCE} has passed since
+ * the reader was made.
+ */
+public abstract class StoreReader implements AutoCloseable {
+    /** For all calls together. */
+    public static final Duration PATIENCE = Duration.ofSeconds(8);
+
+    private final long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+
+    /** The state of an entity that stores it as a whole. */
+    public record State(long revision, Instant storedAt, Object value) {}
+
+    /**
+     * Some events of a type, in the order of its log.
+     *
+     * @param next where to go on
+     * @param hasMore whether the log had not been read to its end
+     */
+    public record Page(List<EntityEvent<Object>> events, EventOffset next, boolean hasMore) {}
+
+    /** For one task, which begins now. */
+    protected StoreReader() {}
+
+    /** The present state; empty if there is none, or it was erased. */
+    public abstract Optional<State> state(String persistenceId);
+
+    /** The newest snapshot. */
+    public abstract Optional<SelectedSnapshot> snapshot(String persistenceId);
+
+    /** The highest sequence number that was ever given; 0 if none was. */
+    public abstract long highest(String persistenceId);
+
+    /** Feeds the events between two sequence numbers, both included, that are not deleted to a consumer, in order and on a thread of the store. */
+    public abstract void replay(
+            String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into);
+
+    /** The place in the log behind which the events stand that were stored since about then. */
+    public abstract EventOffset offsetAt(Instant time);
+
+    /**
+     * The next events of a type, some hundred at most.
+     *
+     * @throws IllegalArgumentException if the offset is none of this store
+     */
+    public abstract Page events(String entityType, EventOffset after);
+
+    @Override
+    public void close() {}
+
+    /** What the store answers in the time that is left. */
+    protected final <T> T await(CompletableFuture<T> answer) {
+        try {
+            return answer.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("the reading of the store was interrupted", interrupted);
+        } catch (TimeoutException late) {
+            throw tooLong();
+        } catch (ExecutionException failed) {
+            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+            if (cause instanceof IllegalArgumentException wrong) {
+                throw wrong;
+            }
+            throw new IllegalStateException("the store cannot be read: " + cause.getMessage(), cause);
+        }
+    }
+
+    /** A consumer that ends a replay for which nobody waits any more. */
+    protected final Consumer<PersistentRepr> inTime(Consumer<PersistentRepr> into) {
+        return event -> {
+            if (System.nanoTime() - deadlineNanos >= 0) {
+                throw tooLong();
+            }
+            into.accept(event);
+        };
+    }
+
+    private static IllegalStateException tooLong() {
+        return new IllegalStateException("the store was not read within " + PATIENCE.toSeconds() + " s");
+    }
+}
