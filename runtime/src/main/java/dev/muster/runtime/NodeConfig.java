@@ -7,6 +7,7 @@ import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.formation.WrittenContacts;
+import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
 import dev.muster.runtime.join.JoinCheck;
@@ -65,6 +66,7 @@ final class NodeConfig {
         roles.add(ReleaseRoles.of(protocol.hash()));
         roles.add(MessageRoles.of(merged));
         roles.add(MessageRoles.STORED_MESSAGES);
+        roles.add(AdminRoutes.ROLE);
         roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
         required.put(ROLES, List.copyOf(roles));
         required.put(

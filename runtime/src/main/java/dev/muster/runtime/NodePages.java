@@ -35,8 +35,9 @@ final class NodePages {
         }
     }
 
-    /** Starts the node's own server, if the settings ask for one. */
+    /** Answers operators who ask through other members, and starts the node's own server if the settings ask for one. */
     void serve(Closing closing) {
+        AdminRoutes.answerMembers(node, parts.sharding(), parts.lease(), parts.types(), Version.text());
         NodeSettings.Web settings = parts.settings().web();
         if (settings.port() < 0) {
             return;
@@ -78,7 +79,7 @@ final class NodePages {
             filled = token.routes();
             new StandardRoutes(node).addTo(filled);
             own.accept(node, filled);
-            new AdminRoutes(node, parts.sharding(), parts.crdts(), parts.lease(), parts.types()).addTo(filled);
+            new AdminRoutes(node, parts.types()).addTo(filled);
             new ConsoleRoutes(node, parts.sharding(), parts.crdts(), parts.lease(), parts.types()).addTo(filled);
             routes = filled;
         }

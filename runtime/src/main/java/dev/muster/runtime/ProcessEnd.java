@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import dev.muster.membership.downing.Decision;
+import dev.muster.runtime.admin.Drain;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -9,10 +10,13 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Ends a process that is there for a node when the node cannot go on, whatever other threads there are. */
+/** Ends a process that is there for a node when the node cannot go on or is drained, whatever other threads there are. */
 final class ProcessEnd {
     /** Unlike that of a failed start, and of a JVM that ends as it is out of memory. */
     private static final int EXIT_CODE = 4;
+
+    /** No failure, so that a supervisor which restarts after failures leaves the node out. */
+    private static final int DRAINED = 0;
 
     private ProcessEnd() {}
 
@@ -31,9 +35,14 @@ final class ProcessEnd {
         });
         shutdown.getShutdownReason()
                 .ifPresent(begun::complete); // it may have begun before, and has no use for the task then
+        Drain drain = Drain.of(system);
         Runnable end = () -> {
             CoordinatedShutdown.Reason reason = begun.join();
-            if (!isClosed.getAsBoolean() && !reason.equals(CoordinatedShutdown.jvmExitReason())) {
+            if (drain.isAsked()) {
+                drain.awaitEnd();
+                System.err.println("muster: an operator has drained this node");
+                System.exit(DRAINED);
+            } else if (!isClosed.getAsBoolean() && !reason.equals(CoordinatedShutdown.jvmExitReason())) {
                 NodeParts.awaitEnd(system, NodeParts.CLOSE_LIMIT.toNanos());
                 System.err.println("muster: "
                         + (reason.equals(CoordinatedShutdown.clusterDowningReason())

@@ -5,6 +5,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Sharding;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +148,23 @@ final class LockClient {
         return session.holder == self
                 ? "it is held by this node, and is not reentrant"
                 : "it is held by " + members.describe(session.holder);
+    }
+
+    /** All that this node holds or waits for. */
+    synchronized List<OpenClaim> claims() {
+        List<OpenClaim> all = new ArrayList<>();
+        sessions.forEach((id, session) -> {
+            int colon = id.indexOf(':');
+            for (Claim claim : session.claims.open()) {
+                all.add(new OpenClaim(
+                        id.substring(0, colon),
+                        id.substring(colon + 1),
+                        claim.permits(),
+                        claim.isGranted() ? claim.token() : null,
+                        claim.isGranted() || session.holder == 0 ? null : members.describe(session.holder)));
+            }
+        });
+        return all;
     }
 
     /** Ends all waiting. What is held stays taken until it is closed or this node is removed, as its holder may be at work. */

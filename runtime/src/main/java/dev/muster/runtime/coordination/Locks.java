@@ -49,6 +49,10 @@ public final class Locks {
         return new Semaphore(client, LockKind.SEMAPHORE.idOf(name), permits);
     }
 
+    LockClient client() {
+        return client;
+    }
+
     private Semaphore lock(String name) {
         return new Semaphore(client, LockKind.LOCK.idOf(name), 1);
     }

@@ -91,6 +91,11 @@ final class NodeClaims {
         return List.of(statement(pauseMillis));
     }
 
+    /** The claims that hold or wait, in the order in which they were made. */
+    List<Claim> open() {
+        return List.copyOf(open.values());
+    }
+
     /** Whether it has no claims, and the lock knows that. */
     boolean isIdle() {
         return open.isEmpty() && underWay == null;

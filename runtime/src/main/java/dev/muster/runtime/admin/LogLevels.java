@@ -1,0 +1,73 @@
+package dev.muster.runtime.admin;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import dev.muster.membership.log.OneLineLogger;
+import java.util.List;
+import java.util.Locale;
+import org.slf4j.ILoggerFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Changes the level of a logger of this process until it ends. SLF4J cannot do that, so it takes Logback, which need not be on the class path. */
+final class LogLevels {
+    static final String ROOT = Logger.ROOT_LOGGER_NAME;
+
+    private static final Logger log = OneLineLogger.of(LogLevels.class);
+
+    /** Takes its own level from a logger. */
+    private static final String INHERIT = "INHERIT";
+
+    private static final List<String> LEVELS = List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF", INHERIT);
+    private static final int LONGEST_NAME = 300;
+
+    /** A level that was changed; with {@code before} it is changed back. */
+    record Change(String logger, String before, String level) {}
+
+    private LogLevels() {}
+
+    /**
+     * The level in capitals.
+     *
+     * @throws IllegalArgumentException if it is none, or none for that logger
+     */
+    static String checked(String logger, String level) {
+        String name = level.toUpperCase(Locale.ROOT);
+        if (!LEVELS.contains(name)) {
+            throw new IllegalArgumentException("level must be one of " + String.join(", ", LEVELS) + ", was " + level);
+        }
+        if (logger.isBlank() || logger.length() > LONGEST_NAME) {
+            throw new IllegalArgumentException("the name of a logger must have 1 to " + LONGEST_NAME + " characters");
+        }
+        if (name.equals(INHERIT) && logger.equalsIgnoreCase(ROOT)) {
+            throw new IllegalArgumentException("the root logger has none to inherit from; name a logger or a level");
+        }
+        return name;
+    }
+
+    static Change set(String logger, String level) {
+        return set(LoggerFactory.getILoggerFactory(), logger, level);
+    }
+
+    static Change set(ILoggerFactory backend, String logger, String level) {
+        String name = backend.getClass().getName();
+        if (!name.equals("ch.qos.logback.classic.LoggerContext")) {
+            throw new Refusal(409, "logs through " + name + "; Muster can change levels only with Logback");
+        }
+        String next = checked(logger, level);
+        log.info("an operator sets the logger [{}] to [{}]", logger, next);
+        return new Change(logger, Logback.replace(backend, logger, next), next);
+    }
+
+    /** Loaded only where Logback is. */
+    private static final class Logback {
+        private Logback() {}
+
+        static String replace(ILoggerFactory backend, String name, String level) {
+            ch.qos.logback.classic.Logger logger = ((LoggerContext) backend).getLogger(name);
+            Level before = logger.getLevel();
+            logger.setLevel(level.equals(INHERIT) ? null : Level.toLevel(level));
+            return before == null ? INHERIT : before.toString();
+        }
+    }
+}
