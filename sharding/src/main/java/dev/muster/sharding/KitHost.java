@@ -16,6 +16,7 @@ import dev.muster.sharding.entity.PutOff;
 import dev.muster.sharding.entity.References;
 import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.observation.TraceContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -413,7 +414,7 @@ final class KitHost<E extends Entity<E>> {
 
         private void write(Runnable store) {
             try {
-                keeper.begin(behavior, time.now(), true);
+                keeper.begin(behavior, time.now(), true, TraceContext.NONE);
                 store.run();
             } catch (UnserializableMessage unserializable) {
                 failure = unserializable;

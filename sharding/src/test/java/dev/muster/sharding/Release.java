@@ -108,7 +108,7 @@ final class Release<E extends Entity<E>> {
                 NOWHERE,
                 Retention.DEFAULT,
                 rebuilds);
-        this.entities = new LocalEntities(kit.system().classicSystem(), hosting, NodeLease.of(kit.system()));
+        this.entities = new LocalEntities(kit.system().classicSystem(), hosting, NodeLease.of(kit.system()), "here");
         this.owner = ((ExtendedActorSystem) kit.system().classicSystem())
                 .systemActorOf(Props.create(Owner.class, Owner::new), "release-" + UUID.randomUUID());
         this.host = new ShardHost(entities, 1, owner);

@@ -131,6 +131,11 @@ public final class FrameReader {
         return position + length;
     }
 
+    /** Whether a part has more fields than those that were read. */
+    public boolean isBefore(int end) {
+        return position < end;
+    }
+
     /** Moves to the end of a part, which the fields that were read must not have passed. */
     public void leave(int end) {
         if (position > end) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.codec;
 
+import dev.muster.sharding.observation.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,13 +8,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param request the user's record, when nobody can change it; otherwise {@link Encoded}
  * @param key by what the entity knows it, if it is to run once
+ * @param trace its {@link TraceContext}
  */
 public record Delivery(
         String entityType,
         String entityId,
         Object request,
         ReplyTo replyTo,
-        @Nullable DeliveryKey key) {
+        @Nullable DeliveryKey key,
+        String trace) {
+    /** One that is in no trace. */
+    public Delivery(String entityType, String entityId, Object request, ReplyTo replyTo, @Nullable DeliveryKey key) {
+        this(entityType, entityId, request, replyTo, key, TraceContext.NONE);
+    }
+
     /** One that runs whenever it comes. */
     public Delivery(String entityType, String entityId, Object request, ReplyTo replyTo) {
         this(entityType, entityId, request, replyTo, null);
@@ -21,7 +29,7 @@ public record Delivery(
 
     /** The same of somebody else. */
     public Delivery from(ReplyTo sender) {
-        return new Delivery(entityType, entityId, request, sender, key);
+        return new Delivery(entityType, entityId, request, sender, key, trace);
     }
 
     /** The name of the entity for people. */

@@ -3,6 +3,7 @@ package dev.muster.sharding.codec;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.observation.TraceContext;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -33,6 +34,11 @@ public final class WireFields {
             names.add(name(in));
         }
         return names;
+    }
+
+    /** A {@link TraceContext}. */
+    public static String trace(FrameReader in) {
+        return in.string(TraceContext.LONGEST);
     }
 
     /** The number of a shard. */

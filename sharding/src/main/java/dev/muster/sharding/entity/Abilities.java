@@ -8,6 +8,11 @@ public interface Abilities {
     /** Messages that are stored before they are sent, and reminders. */
     boolean includeMessages();
 
+    /** Trace contexts that are stored with these. */
+    default boolean includeTraces() {
+        return true;
+    }
+
     /** Whether the store refuses events of a former owner of an entity of this type at once. */
     default boolean includeFence(String typeName) {
         return true;

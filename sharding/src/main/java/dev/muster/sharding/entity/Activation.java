@@ -10,6 +10,7 @@ import dev.muster.sharding.entity.EntityInstance.EntityFailure;
 import dev.muster.sharding.entity.MessageRelay.Unanswered;
 import dev.muster.sharding.entity.Storage.News;
 import dev.muster.sharding.entity.Storage.Result;
+import dev.muster.sharding.observation.TraceContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -91,8 +92,19 @@ public final class Activation extends Worker implements Resident {
         this.lastUsedNanos = entities.coarseNanos();
     }
 
-    String id() {
+    @Override
+    public String entityId() {
         return id;
+    }
+
+    @Override
+    public String entityType() {
+        return entities.hosting().typeName();
+    }
+
+    @Override
+    public String node() {
+        return entities.node();
     }
 
     /** The name of this entity for people. */
@@ -249,7 +261,7 @@ public final class Activation extends Worker implements Resident {
     /** Only a request brings an entity into memory, or {@link LifecycleCommand#COME} unless its shard is about to stop. */
     private void begin(Object message) {
         if (message instanceof Delivery delivery) {
-            Throwable failure = start();
+            Throwable failure = start(delivery.trace());
             if (failure == null) {
                 dispatch(delivery);
             } else {
@@ -268,6 +280,11 @@ public final class Activation extends Worker implements Resident {
 
     /** Starts the entity, or stays down; the failure if it failed at once. */
     private @Nullable Throwable start() {
+        return start(TraceContext.NONE);
+    }
+
+    /** The same because of a request with a trace context. */
+    private @Nullable Throwable start(String trace) {
         Failures failures = entities.backoffs().of(id);
         long nowNanos = System.nanoTime();
         if (!failures.isDue(nowNanos)) {
@@ -277,7 +294,7 @@ public final class Activation extends Worker implements Resident {
         hasFailed = failures.inRow() > 0;
         entry = entities.arrived(this);
         if (!shard.isRemembered()) {
-            return restore();
+            return restore(trace);
         }
         state = State.ENTERING;
         shard.ownerActor().tell(new RememberedEntitiesActor.Enter(this), ActorRef.noSender());
@@ -285,7 +302,7 @@ public final class Activation extends Worker implements Resident {
     }
 
     /** Begins a new instance with what is stored. */
-    private @Nullable Throwable restore() {
+    private @Nullable Throwable restore(String trace) {
         EntityInstance instance;
         try {
             storage = shard.storageFor(this);
@@ -298,6 +315,7 @@ public final class Activation extends Worker implements Resident {
             return activate(instance);
         }
         state = State.READING;
+        instance.recovers(trace);
         if (instance.mayAct()) {
             storage.read(instance);
         } else {
@@ -386,7 +404,7 @@ public final class Activation extends Worker implements Resident {
         if (news.result() != Result.DONE) {
             return failed(news.reason());
         }
-        return state == State.ENTERING ? restore() : activate(present());
+        return state == State.ENTERING ? restore(TraceContext.NONE) : activate(present());
     }
 
     private void written(EntityInstance instance, News news) {
@@ -529,7 +547,7 @@ public final class Activation extends Worker implements Resident {
         comesAgain();
         if (failures.isDue(nowNanos)) {
             release();
-            Throwable again = restore();
+            Throwable again = restore(TraceContext.NONE);
             if (again != null) {
                 dismiss(waiter -> entities.refusals().notStarted(waiter, again));
             }

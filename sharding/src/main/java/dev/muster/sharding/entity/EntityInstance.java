@@ -13,8 +13,13 @@ import dev.muster.sharding.codec.Verdict;
 import dev.muster.sharding.entity.MessageRelay.Unanswered;
 import dev.muster.sharding.entity.RunningTimers.Fired;
 import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.observation.Activity;
+import dev.muster.sharding.observation.Step.Result;
+import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.observation.TypeObserver;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,12 +48,15 @@ final class EntityInstance implements Output.Handler {
     private final Storage storage;
     private final ShardingTallies tallies;
     private final NodeLease lease;
+    private final TypeObserver observer;
     private ReplyTo asker = ReplyTo.NOBODY;
     private @Nullable Class<?> asked;
     /** The message in hand, as it came: a {@link Delivery}, {@link Fired} or {@link Piped}. */
     private @Nullable Object message;
     /** Begins the write that the outputs in hand end with. */
-    private @Nullable Runnable write;
+    private Storage.@Nullable Write write;
+
+    private Watched watched = Watched.NOT;
 
     private @Nullable Throwable failure;
     /** Null as long as it never had one, as most entities; so are the next two. */
@@ -60,8 +68,8 @@ final class EntityInstance implements Output.Handler {
     /** Nothing is left of the entity that this was. */
     private boolean isForgotten;
 
-    /** A pipe's request, and the instance that began the pipe. */
-    record Piped(@Nullable EntityInstance from, Supplier<Object> request) {}
+    /** A pipe's request, the instance that began the pipe, and its trace context. */
+    record Piped(@Nullable EntityInstance from, Supplier<Object> request, String trace) {}
 
     /** What is in hand when it only stores what has become of messages. */
     private enum Settlement {
@@ -83,8 +91,9 @@ final class EntityInstance implements Output.Handler {
         this.storage = storage;
         this.tallies = entities.tallies();
         this.lease = entities.lease();
+        this.observer = entities.observer();
         this.behavior = hosting.behaviors().get();
-        behavior.open(activation.id(), hosting.references());
+        behavior.open(activation.entityId(), hosting.references());
     }
 
     EntityBehavior behavior() {
@@ -124,6 +133,33 @@ final class EntityInstance implements Output.Handler {
             relay = new MessageRelay(this, activation, hosting);
         }
         return relay;
+    }
+
+    Watched watched() {
+        return watched;
+    }
+
+    /** It begins to read what is stored, because of a request with a trace context. */
+    void recovers(String trace) {
+        watched = Watched.of(observer.recover(activation.entityId(), trace));
+    }
+
+    /** Has the entity's code decide on a request, which lasts until that is answered. */
+    <T> T decide(Class<?> request, String trace, Supplier<T> code) {
+        return watch(observer.handle(activation.entityId(), request, trace)).run(code);
+    }
+
+    private Watched watch(@Nullable Activity activity) {
+        watched = Watched.of(activity);
+        return watched;
+    }
+
+    /** What it was at is over. */
+    void unwatch(Result result, @Nullable Throwable cause) {
+        if (watched != Watched.NOT) {
+            watched.end(result, cause);
+            watched = Watched.NOT;
+        }
     }
 
     /** Whether this node has a lease now. */
@@ -235,8 +271,19 @@ final class EntityInstance implements Output.Handler {
             }
         }
         begin(delivery, delivery.replyTo(), request.getClass());
-        carryOut(
-                relay != null && relay.keeper().isInHand() ? behavior.receiveOnce(request) : behavior.receive(request));
+        Activity activity = observer.handle(activation.entityId(), request.getClass(), delivery.trace());
+        if (activity == null) {
+            carryOut(receive(request));
+            return;
+        }
+        if (delivery.request() instanceof Encoded encoded) {
+            activity.hasBytes(encoded.cbor().size());
+        }
+        carryOut(watch(activity).run(() -> receive(request)));
+    }
+
+    private List<Output> receive(Object request) {
+        return relay != null && relay.keeper().isInHand() ? behavior.receiveOnce(request) : behavior.receive(request);
     }
 
     private void fired(Fired fired) {
@@ -249,7 +296,7 @@ final class EntityInstance implements Output.Handler {
         }
         timers.fired(fired);
         begin(fired, ReplyTo.NOBODY, fired.request().getClass());
-        carryOut(behavior.receive(fired.request()));
+        carryOut(decide(fired.request().getClass(), TraceContext.NONE, () -> behavior.receive(fired.request())));
     }
 
     /** What an entity has begun before it was erased must not come to the one that has its id now. */
@@ -263,14 +310,15 @@ final class EntityInstance implements Output.Handler {
             return;
         }
         begin(piped, ReplyTo.NOBODY, null);
-        carryOut(behavior.receivePiped(piped.request()));
+        carryOut(decide(Piped.class, piped.trace(), () -> behavior.receivePiped(piped.request())));
     }
 
     void written() {
         if (relay != null) {
             relay.keeper().written();
         }
-        perform(behavior.written());
+        watched.written();
+        perform(watched.run(behavior::written));
         if (relay != null && lease.isValid()) {
             relay.send();
         }
@@ -286,7 +334,8 @@ final class EntityInstance implements Output.Handler {
     @Nullable
     Throwable activate() {
         begin(null, ReplyTo.NOBODY, null);
-        behavior.activate().forEach(output -> output.handledBy(this));
+        watched.run(behavior::activate).forEach(output -> output.handledBy(this));
+        unwatch(Result.SUCCESS, null);
         return failure;
     }
 
@@ -301,6 +350,7 @@ final class EntityInstance implements Output.Handler {
     /** Answers the request in hand with a failure of the journal. */
     void writeFailed(String what, Throwable cause) {
         tallies.failedWrites.increment();
+        unwatch(Result.FAILED, cause);
         answered().fail(Verdict.WRITE_FAILED, activation.label() + ": " + what + ": " + text(cause));
     }
 
@@ -328,6 +378,7 @@ final class EntityInstance implements Output.Handler {
 
     /** Ends the entity's timers, and lets those ask again whom it wanted to answer later. */
     void close() {
+        unwatch(Result.FAILED, null);
         if (relay != null) {
             relay.close();
         }
@@ -346,6 +397,7 @@ final class EntityInstance implements Output.Handler {
 
     @Override
     public void reply(Output.Reply output) {
+        unwatch(Result.SUCCESS, null);
         ReplyTo answered = answered();
         if (asked != null) {
             answered.reply(asked, output.value());
@@ -354,11 +406,13 @@ final class EntityInstance implements Output.Handler {
 
     @Override
     public void reject(Output.Reject output) {
+        unwatch(Result.REJECTED, null);
         answered().fail(Verdict.REJECTED, output.reason());
     }
 
     @Override
     public void later(Output.Later output) {
+        unwatch(Result.SUCCESS, null);
         if (message instanceof Delivery delivery && asked != null) {
             if (putOff == null) {
                 putOff = new PutOff(behavior);
@@ -372,6 +426,7 @@ final class EntityInstance implements Output.Handler {
     public void fail(Output.Fail output) {
         failure = output.cause();
         tallies.failures.increment();
+        unwatch(Result.FAILED, failure);
         Verdict verdict = failure instanceof UnserializableMessage ? Verdict.UNSERIALIZABLE : Verdict.ENTITY_FAILED;
         answered().fail(verdict, activation.label() + " failed: " + text(failure));
     }
@@ -416,10 +471,18 @@ final class EntityInstance implements Output.Handler {
 
     @Override
     public void pipe(Output.Pipe output) {
-        output.source().accept(request -> {
-            if (!activation.tell(new Piped(this, request))) {
+        Activity wait = watched.pipes();
+        Consumer<Supplier<Object>> home = request -> {
+            if (wait != null) {
+                wait.end(Result.SUCCESS, null);
+            }
+            if (!activation.tell(new Piped(this, request, Activity.contextOf(wait)))) {
                 tallies.undelivered.increment();
             }
+        };
+        Watched.of(wait).run(() -> {
+            output.source().accept(home); // a workflow calls its service here
+            return home;
         });
     }
 
@@ -454,6 +517,7 @@ final class EntityInstance implements Output.Handler {
 
     /** What the message in hand asks for cannot be done yet, and nothing was: it comes again. */
     private void postpone(NotYet reason) {
+        unwatch(Result.REFUSED, null);
         Object postponed = message;
         ReplyTo sender = answered();
         if (postponed instanceof Delivery delivery) {
@@ -478,6 +542,7 @@ final class EntityInstance implements Output.Handler {
 
     private void carryOut(List<Output> outputs) {
         if (!lease.isValid()) {
+            unwatch(Result.REFUSED, null);
             refuse(answered(), "what it did is void");
             throw restart(new IllegalStateException("its node lost its lease while it was at work"));
         }
@@ -509,15 +574,16 @@ final class EntityInstance implements Output.Handler {
     }
 
     private void write() {
-        Runnable encoded = write;
+        Storage.Write encoded = write;
         if (encoded == null) {
             throw new AssertionError(activation.label() + " writes what was not encoded");
         }
         write = null;
+        watched.encoded(encoded.bytes());
         if (relay == null) {
-            encoded.run();
+            encoded.begin().run();
         } else {
-            relay.write(encoded);
+            relay.write(encoded.begin());
         }
         activation.writes();
     }

@@ -2,6 +2,7 @@ package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.ledger.LedgerPart;
 import java.util.ArrayList;
@@ -52,18 +53,21 @@ final class EventStorage implements Storage {
     }
 
     @Override
-    public Runnable persist(List<Object> events, LedgerPart news) {
+    public Write persist(List<Object> events, LedgerPart news) {
         List<Envelope> stored = new ArrayList<>(events.size() + 1);
+        int bytes = 0;
         for (Object event : events) {
-            stored.add(new StoredEvent(hosting.typeName(), hosting.rollout().event(hosting.protocol(), event)));
+            Encoded encoded = hosting.rollout().event(hosting.protocol(), event);
+            bytes += encoded.cbor().size();
+            stored.add(new StoredEvent(hosting.typeName(), encoded));
         }
         if (!news.isEmpty()) {
             stored.add(new StoredLedger(news));
         }
-        return () -> {
+        return new Write(bytes, () -> {
             eventsSinceSnapshot += stored.size();
             say(new JournalActor.Write(stored));
-        };
+        });
     }
 
     @Override
@@ -106,7 +110,7 @@ final class EventStorage implements Storage {
 
     /** Under which name the journal has its events. */
     String persistenceId() {
-        return hosting.persistenceIdOf(activation.id());
+        return hosting.persistenceIdOf(activation.entityId());
     }
 
     /** Under which name the snapshot store has those of the present form. */
@@ -126,7 +130,7 @@ final class EventStorage implements Storage {
 
     /** Under which name the snapshot store has those of a place. */
     String snapshotsIn(SnapshotPlace of) {
-        return of.idOf(hosting.typeName(), activation.id());
+        return of.idOf(hosting.typeName(), activation.entityId());
     }
 
     /** Whether snapshots of the present form are in the second place only, though no other release needs the first. */

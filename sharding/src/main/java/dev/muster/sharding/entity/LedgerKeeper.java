@@ -165,10 +165,11 @@ public final class LedgerKeeper {
      * What is to be written because of what is in hand, and of what the entity's code wants. Runs the code that makes the answer.
      *
      * @param isKnown whether all members can read more than answers
+     * @param trace the trace context of the messages and reminders that the code wants
      * @throws AnswerFailed when that code fails
      * @throws NotYet when a member cannot read it, or the entity has too many messages to send
      */
-    public LedgerPart begin(EntityBehavior behavior, Instant now, boolean isKnown) {
+    public LedgerPart begin(EntityBehavior behavior, Instant now, boolean isKnown, String trace) {
         news = LedgerPart.NOTHING;
         List<LedgerEntry> wanted = new ArrayList<>();
         List<Answered> answered = List.of();
@@ -183,7 +184,7 @@ public final class LedgerKeeper {
         } else if (inHand instanceof Outgoing message) {
             wanted.add(new Settled(message.number()));
         }
-        wanted.addAll(behavior.wanted());
+        behavior.wanted().forEach(entry -> wanted.add(entry.tracedAs(trace)));
         if (!wanted.isEmpty() && !isKnown) {
             throw new NotYet("a member is of a release without thenSend(...) and reminders");
         }
@@ -196,6 +197,7 @@ public final class LedgerKeeper {
         return news;
     }
 
+    /** What comes again does so outside the trace, which would never end otherwise. */
     private static LedgerEntry next(Reminder due, Instant now) {
         if (due.rule().isEmpty()) {
             return new Unneeded(due.name());

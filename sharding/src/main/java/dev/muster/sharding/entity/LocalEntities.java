@@ -3,6 +3,8 @@ package dev.muster.sharding.entity;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.codec.ShardingTallies;
+import dev.muster.sharding.observation.Observers;
+import dev.muster.sharding.observation.TypeObserver;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +27,8 @@ public final class LocalEntities {
     private final ActorSystem system;
     private final Hosting hosting;
     private final NodeLease lease;
+    private final String node;
+    private final TypeObserver observer;
     private final ShardingTallies tallies;
     private final int mostWaiting;
     private final Backoffs backoffs;
@@ -34,7 +38,9 @@ public final class LocalEntities {
     private final Set<ShardHost> leaving = ConcurrentHashMap.newKeySet();
     private volatile long coarseNanos = System.nanoTime();
 
-    public LocalEntities(ActorSystem system, Hosting hosting, NodeLease lease) {
+    public LocalEntities(ActorSystem system, Hosting hosting, NodeLease lease, String node) {
+        this.node = node;
+        this.observer = Observers.of(system).ofType(hosting.typeName());
         this.system = system;
         this.hosting = hosting;
         this.lease = lease;
@@ -53,6 +59,16 @@ public final class LocalEntities {
     /** Whether this node may act for entities. */
     NodeLease lease() {
         return lease;
+    }
+
+    /** The address of this node. */
+    String node() {
+        return node;
+    }
+
+    /** Who times and traces what they do. */
+    public TypeObserver observer() {
+        return observer;
     }
 
     /** What this node has counted. */

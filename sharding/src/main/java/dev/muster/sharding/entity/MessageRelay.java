@@ -5,6 +5,7 @@ import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.agenda.Agenda;
+import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.EntityName;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Verdict;
@@ -14,6 +15,7 @@ import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
 import dev.muster.sharding.ledger.Outbox;
 import dev.muster.sharding.ledger.Reminders;
+import dev.muster.sharding.observation.Step.Result;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -77,7 +79,7 @@ final class MessageRelay {
                 hosting.protocol(),
                 hosting.retention(),
                 ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2));
-        this.self = new EntityName(hosting.typeName(), activation.id());
+        this.self = new EntityName(hosting.typeName(), activation.entityId());
     }
 
     /** What the entity remembers beside its state. */
@@ -131,7 +133,12 @@ final class MessageRelay {
 
     private void remind(Reminder due, Object request) {
         keeper.takes(due);
-        instance.react(due, instance.behavior().receiveAlone(request));
+        instance.react(
+                due,
+                instance.decide(
+                        request.getClass(),
+                        due.trace(),
+                        () -> instance.behavior().receiveAlone(request)));
         if (activation.isWriting()) {
             activation.wake(); // for the next one, in turn with others
         } else {
@@ -250,6 +257,7 @@ final class MessageRelay {
         try {
             take(outbox, message, reaction);
         } catch (NotYet | UnserializableMessage unreadable) { // the message, which another release has sent
+            instance.unwatch(Result.REFUSED, null);
             failed(outbox, message, unreadable);
         }
         if (!keeper.isInHand()) {
@@ -296,8 +304,10 @@ final class MessageRelay {
         if (!instance.behavior().reacts()) {
             return false;
         }
-        List<Output> outputs = behavior.apply(courier.read(message));
+        Object sent = courier.read(message);
+        List<Output> outputs = instance.decide(Answer.class, message.trace(), () -> behavior.apply(sent));
         if (outputs == null) {
+            instance.unwatch(Result.SUCCESS, null);
             return false;
         }
         keeper.takes(message);

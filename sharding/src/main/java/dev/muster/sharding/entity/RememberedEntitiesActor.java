@@ -125,7 +125,7 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
     }
 
     private void enter(Enter enter) {
-        String entityId = enter.entity().id();
+        String entityId = enter.entity().entityId();
         if (present.add(entityId)) {
             persistAsync(new RememberedEntities(typeName, List.of(entityId), List.of()), stored -> {
                 written();
@@ -142,7 +142,7 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
     }
 
     private void forget(Forget forget) {
-        leave(forget.entity().id(), () -> {
+        leave(forget.entity().entityId(), () -> {
             forgotten.put(lastSequenceNr(), forget.entity());
             save();
         });

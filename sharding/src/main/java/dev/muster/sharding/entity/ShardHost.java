@@ -64,7 +64,7 @@ public final class ShardHost {
             if (activation.deliver(delivery)) {
                 return activation;
             }
-            activations.remove(activation.id(), activation);
+            activations.remove(activation.entityId(), activation);
         }
     }
 
@@ -99,7 +99,7 @@ public final class ShardHost {
     /** An entity leaves memory. It is not to come back by itself, unless all leave because the shard does. */
     void forget(Activation activation) {
         if (isRemembered() && !isLeaving) {
-            ownerActor.tell(new RememberedEntitiesActor.Leave(activation.id()), ActorRef.noSender());
+            ownerActor.tell(new RememberedEntitiesActor.Leave(activation.entityId()), ActorRef.noSender());
         }
     }
 
@@ -114,7 +114,7 @@ public final class ShardHost {
 
     /** An activation is not in use any more. */
     void left(Activation activation) {
-        activations.remove(activation.id(), activation);
+        activations.remove(activation.entityId(), activation);
         sayIfEmpty();
         sayIfEnded();
     }

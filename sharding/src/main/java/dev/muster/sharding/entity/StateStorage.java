@@ -33,7 +33,7 @@ final class StateStorage implements Storage {
         this.activation = activation;
         this.hosting = hosting;
         this.store = store;
-        this.persistenceId = hosting.persistenceIdOf(activation.id());
+        this.persistenceId = hosting.persistenceIdOf(activation.entityId());
     }
 
     @Override
@@ -47,13 +47,13 @@ final class StateStorage implements Storage {
     }
 
     @Override
-    public Runnable save(Object state, LedgerPart ledger) {
+    public Write save(Object state, LedgerPart ledger) {
         Encoded encoded = hosting.rollout().state(hosting.protocol(), state);
         StoredState stored = new StoredState(hosting.rollout().isUnderWay() ? kept.in(encoded) : encoded, ledger);
-        return () -> {
+        return new Write(stored.state().cbor().size(), () -> {
             revision++;
             report(answered(store.upsertObject(persistenceId, revision, stored, ""), LONGEST_WRITE));
-        };
+        });
     }
 
     /** The store keeps the revision, so whoever wrote the entity before cannot bring it back. */

@@ -22,6 +22,13 @@ interface Storage {
         }
     }
 
+    /**
+     * What has been encoded, and waits to be written.
+     *
+     * @param bytes of the events or the state
+     */
+    record Write(int bytes, Runnable begin) {}
+
     /** How it ended. */
     enum Result {
         DONE,
@@ -47,7 +54,7 @@ interface Storage {
      * @throws NotYet when not all members could read them; nothing has changed
      * @throws UnserializableMessage when they cannot be encoded
      */
-    default Runnable persist(List<Object> events, LedgerPart news) {
+    default Write persist(List<Object> events, LedgerPart news) {
         throw new AssertionError("an entity without events wrote " + events.size());
     }
 
@@ -57,7 +64,7 @@ interface Storage {
      * @throws NotYet when not all members could read it; nothing has changed
      * @throws UnserializableMessage when it cannot be encoded
      */
-    default Runnable save(Object state, LedgerPart ledger) {
+    default Write save(Object state, LedgerPart ledger) {
         throw new AssertionError("an entity without a state of its own saved a " + state.getClass());
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.sharding.entity;
 
+import dev.muster.sharding.observation.EntityMdc;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -7,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Works off its mailbox, one thread at a time: whoever puts the first message into an empty one has the executor run it. It rests when
  * nothing is left, or leaves for good, if it has no more use for its mailbox.
  */
-abstract class Worker extends Mailbox implements Runnable {
+abstract class Worker extends Mailbox implements Runnable, EntityMdc.Subject {
     /** After so many messages others get their turn. */
     private static final int MOST_AT_ONCE = 32;
 
@@ -41,6 +42,15 @@ abstract class Worker extends Mailbox implements Runnable {
 
     @Override
     public final void run() {
+        EntityMdc mdc = EntityMdc.enter(this);
+        try {
+            work();
+        } finally {
+            mdc.leave();
+        }
+    }
+
+    private void work() {
         Link next = unhandled == null ? all() : unhandled;
         for (int handled = 0; next != null && handled < MOST_AT_ONCE; handled++) {
             receive(next.message());

@@ -4,6 +4,7 @@ import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.observation.TraceContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,7 @@ final class WriteEncoding {
      *
      * @throws NotYet when not all members could read what would be stored
      */
-    static @Nullable Runnable of(Output effect, Hosting hosting, EntityInstance instance, Storage storage) {
+    static Storage.@Nullable Write of(Output effect, Hosting hosting, EntityInstance instance, Storage storage) {
         TypeProtocol protocol = hosting.protocol();
         Rollout rollout = hosting.rollout();
         EntityBehavior behavior = instance.behavior();
@@ -57,8 +58,10 @@ final class WriteEncoding {
     /** What else is to be remembered from this write on. */
     private static LedgerPart news(Hosting hosting, EntityInstance instance) {
         EntityBehavior behavior = instance.behavior();
+        String trace = instance.watched().writes();
         if (!behavior.wanted().isEmpty()) {
             hosting.requireFence();
+            trace = trace.isEmpty() || hosting.abilities().includeTraces() ? trace : TraceContext.NONE;
         }
         LedgerKeeper keeper = behavior.wanted().isEmpty() ? instance.keeper() : instance.keeping();
         return keeper == null
@@ -66,7 +69,8 @@ final class WriteEncoding {
                 : keeper.begin(
                         behavior,
                         hosting.references().now(),
-                        hosting.abilities().includeMessages());
+                        hosting.abilities().includeMessages(),
+                        trace);
     }
 
     /** The same with all that was remembered before. */

@@ -139,7 +139,7 @@ public final class Ledger {
                     entries.add(new Life(seed, 0));
                 }
                 last = Math.max(last + 1, nowMicros);
-                entries.add(new Outgoing(last, message.to(), message.message(), message.tag()));
+                entries.add(new Outgoing(last, message.to(), message.message(), message.tag(), message.trace()));
             } else {
                 entries.add(entry);
             }

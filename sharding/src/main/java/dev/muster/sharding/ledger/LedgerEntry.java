@@ -4,9 +4,15 @@ import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.EntityName;
 import dev.muster.sharding.codec.SendKey;
+import dev.muster.sharding.observation.TraceContext;
 
 /** What an entity remembers from a write on, beside its state and its answers to callers; or need not remember any more. */
 public sealed interface LedgerEntry {
+    /** The same with a {@link TraceContext}, if it leads to a request. */
+    default LedgerEntry tracedAs(String context) {
+        return this;
+    }
+
     /**
      * Under what its messages are known.
      *
@@ -20,8 +26,19 @@ public sealed interface LedgerEntry {
      *
      * @param number above that of each message before; about the time in microseconds
      * @param tag what the entity's own code knows it by; may be empty
+     * @param trace its {@link TraceContext}
      */
-    record Outgoing(long number, EntityName to, Encoded message, String tag) implements LedgerEntry {}
+    record Outgoing(long number, EntityName to, Encoded message, String tag, String trace) implements LedgerEntry {
+        /** One that is in no trace. */
+        public Outgoing(long number, EntityName to, Encoded message, String tag) {
+            this(number, to, message, tag, TraceContext.NONE);
+        }
+
+        @Override
+        public Outgoing tracedAs(String context) {
+            return new Outgoing(number, to, message, tag, context);
+        }
+    }
 
     /** A message of its own was answered, and what that leads to is stored. */
     record Settled(long number) implements LedgerEntry {}
@@ -40,8 +57,19 @@ public sealed interface LedgerEntry {
      *
      * @param dueMillis when
      * @param rule when again: a {@link Recurrence}; empty if never
+     * @param trace its {@link TraceContext}
      */
-    record Reminder(String name, long dueMillis, Encoded request, String rule) implements LedgerEntry {}
+    record Reminder(String name, long dueMillis, Encoded request, String rule, String trace) implements LedgerEntry {
+        /** One that is in no trace. */
+        public Reminder(String name, long dueMillis, Encoded request, String rule) {
+            this(name, dueMillis, request, rule, TraceContext.NONE);
+        }
+
+        @Override
+        public Reminder tracedAs(String context) {
+            return new Reminder(name, dueMillis, request, rule, context);
+        }
+    }
 
     /** It has got its last request with that name, or wants none any more. */
     record Unneeded(String name) implements LedgerEntry {}

@@ -31,6 +31,8 @@ public final class LedgerFields {
     private static final int FORGOTTEN_TO = 6;
     private static final int REMINDER = 7;
     private static final int UNNEEDED = 8;
+    /** A trace context, followed by the entry that has it. */
+    private static final int TRACED = 9;
 
     private LedgerFields() {}
 
@@ -75,6 +77,7 @@ public final class LedgerFields {
         if (entry instanceof Life life) {
             out.varint(LIFE).fixed64(life.life()).varint(life.last());
         } else if (entry instanceof Outgoing message) {
+            writeTrace(message.trace(), out);
             out.varint(OUTGOING).varint(message.number());
             WireFields.write(message.to(), out);
             WireFields.write(message.message(), out);
@@ -92,6 +95,7 @@ public final class LedgerFields {
         } else if (entry instanceof ForgottenTo to) {
             out.varint(FORGOTTEN_TO).varint(to.number());
         } else if (entry instanceof Reminder reminder) {
+            writeTrace(reminder.trace(), out);
             out.varint(REMINDER).string(reminder.name()).zigzag(reminder.dueMillis());
             WireFields.write(reminder.request(), out);
             out.string(reminder.rule());
@@ -102,8 +106,22 @@ public final class LedgerFields {
         }
     }
 
+    private static void writeTrace(String trace, FrameWriter out) {
+        if (!trace.isEmpty()) {
+            out.varint(TRACED).string(trace);
+        }
+    }
+
     private static LedgerEntry entry(FrameReader in) {
-        int kind = (int) in.varintAtMost(UNNEEDED);
+        int kind = (int) in.varintAtMost(TRACED);
+        if (kind != TRACED) {
+            return entry(kind, in);
+        }
+        String trace = WireFields.trace(in);
+        return entry((int) in.varintAtMost(UNNEEDED), in).tracedAs(trace);
+    }
+
+    private static LedgerEntry entry(int kind, FrameReader in) {
         return switch (kind) {
             case LIFE -> new Life(in.fixed64(), in.varint());
             case OUTGOING ->

@@ -18,6 +18,9 @@ public final class MessageRoles {
     /** The role of a member that knows messages which entities store before they send them, and reminders. */
     public static final String STORED_MESSAGES = MembershipView.OWN_ROLES + "stored-messages";
 
+    /** The role of a member that reads such messages and reminders with a trace context, too. */
+    public static final String STORED_TRACES = MembershipView.OWN_ROLES + "stored-traces";
+
     private MessageRoles() {}
 
     /**

@@ -5,6 +5,7 @@ import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.observation.Activity;
 import dev.muster.sharding.routing.PendingAsk.Terms;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,7 +83,13 @@ final class Asks implements Extension {
 
     /** A new one; it has failed already when too many are open. */
     <R> PendingAsk<R> open(AskTarget target, String entityId, Class<?> request, Duration timeout) {
-        PendingAsk<R> ask = new PendingAsk<>(this, target, entityId, request, new Terms(nanos(), timeout));
+        return open(target, entityId, request, timeout, null);
+    }
+
+    /** The same for one that may be observed. */
+    <R> PendingAsk<R> open(
+            AskTarget target, String entityId, Class<?> request, Duration timeout, @Nullable Activity activity) {
+        PendingAsk<R> ask = new PendingAsk<>(this, target, entityId, request, new Terms(nanos(), timeout, activity));
         if (isFull) {
             tallies.overloads.increment();
             ask.fail(Verdict.OVERLOADED, "this node has " + MOST_OPEN + " requests that are not answered yet");

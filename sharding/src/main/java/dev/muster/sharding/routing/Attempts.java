@@ -4,6 +4,7 @@ import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.observation.Activity;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,14 +24,15 @@ final class Attempts<R> {
     private final Asks asks;
     private final Function<Duration, CompletionStage<R>> ask;
     private final long deadlineNanos;
-    private final CompletableFuture<R> result = new CompletableFuture<>();
+    private final CompletableFuture<R> result;
     /** One attempt follows the other. */
     private int failed;
     /** The last failure after which the request may have run nevertheless. */
     private @Nullable Throwable doubt;
 
     /** At most for the time {@code most}; {@code ask} makes one attempt that lasts as long as it is told. */
-    Attempts(Asks asks, Duration most, Function<Duration, CompletionStage<R>> ask) {
+    Attempts(Asks asks, Duration most, Function<Duration, CompletionStage<R>> ask, @Nullable Activity activity) {
+        this.result = new ObservedReply<>(activity);
         this.asks = asks;
         this.ask = ask;
         this.deadlineNanos = System.nanoTime() + most.toNanos();

@@ -4,6 +4,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.codec.RequestKey;
+import dev.muster.sharding.observation.Activity;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
@@ -25,6 +26,10 @@ record KeyedRef<E extends Entity<E>>(ShardedRef<E> entity, Region region, Reques
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-        return new Attempts<R>(region.node().asks(), timeout, left -> entity.ask(request, left, key)).begin();
+        Activity activity = region.observer().ask(entity.id(), request.getClass());
+        String trace = Activity.contextOf(activity);
+        return new Attempts<R>(
+                        region.node().asks(), timeout, left -> entity.attempt(request, left, key, trace), activity)
+                .begin();
     }
 }

@@ -10,9 +10,9 @@ import dev.muster.sharding.codec.ReplyTo;
 import dev.muster.sharding.codec.SizeEstimate;
 import dev.muster.sharding.codec.Verdict;
 import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.observation.Activity;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * A request of this node that is not answered yet: completes with the reply, or with an {@link EntityException}, on the thread that answers.
  * Whoever waits for it ends it when its time is up, so that this needs no other thread, which somebody else may block. Thread safe.
  */
-final class PendingAsk<R> extends CompletableFuture<R> implements ReplyTo {
+final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     private final Asks asks;
     private final AskTarget target;
     private final String entityId;
@@ -48,6 +48,7 @@ final class PendingAsk<R> extends CompletableFuture<R> implements ReplyTo {
     private int place;
 
     PendingAsk(Asks asks, AskTarget target, String entityId, Class<?> request, Terms terms) {
+        super(terms.activity());
         this.asks = asks;
         this.target = target;
         this.entityId = entityId;
@@ -56,8 +57,9 @@ final class PendingAsk<R> extends CompletableFuture<R> implements ReplyTo {
         this.timeout = terms.timeout();
     }
 
-    /** When it began, and how long it waits. */
-    record Terms(long beganNanos, Duration timeout) {}
+    /** When it began, how long it waits, and who observes it. */
+    record Terms(
+            long beganNanos, Duration timeout, @Nullable Activity activity) {}
 
     /** Why it could not be carried out yet, how often it has been refused, and whether it has been sent again since. */
     private record Refusal(String text, int count, boolean isSentAgain) {}
@@ -278,6 +280,7 @@ final class PendingAsk<R> extends CompletableFuture<R> implements ReplyTo {
             fail(answer.verdict(), answer.text());
             return;
         }
+        hasBytes(answer.value().size());
         Object value;
         try {
             value = target.protocol().reply(request, answer.value());

@@ -8,6 +8,7 @@ import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.entity.LocalEntities;
 import dev.muster.sharding.hotkeys.HotKeysFeed;
+import dev.muster.sharding.observation.TypeObserver;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
 import dev.muster.sharding.placement.ShardId;
 import java.net.URLEncoder;
@@ -60,7 +61,8 @@ public final class Region {
     Region(ShardingNode node, Hosting hosting, ShardingSettings settings) {
         this.node = node;
         this.hosting = hosting;
-        this.entities = new LocalEntities(node.system(), hosting, node.lease());
+        this.entities = new LocalEntities(
+                node.system(), hosting, node.lease(), node.self().address());
         this.extractor = new EntityExtractor(settings.shards());
         this.hotKeys = new HotKeysFeed(settings.shards());
         this.held = new HeldMessages(hosting.settings().heldMessages());
@@ -97,6 +99,10 @@ public final class Region {
     /** Those that live on this node. */
     LocalEntities entities() {
         return entities;
+    }
+
+    TypeObserver observer() {
+        return entities.observer();
     }
 
     /** What the type's entities share. */

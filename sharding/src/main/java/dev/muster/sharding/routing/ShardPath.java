@@ -11,6 +11,7 @@ import dev.muster.sharding.codec.Verdict;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.ShardHost;
+import dev.muster.sharding.observation.Step;
 import dev.muster.sharding.placement.ShardId;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
@@ -244,7 +245,7 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
         act(() -> {
             if (host == stopping) {
                 host = null;
-                handOffBeganNanos = NEVER;
+                endHandOff(Step.Result.SUCCESS);
                 awaited = List.of();
             }
             return route.released(region.node().self(), stopping.epoch(), System.nanoTime());
@@ -330,7 +331,18 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
 
     /** The owner actor begins to hand the shard off, or gives that up. */
     void handsOff(boolean isBegun) {
-        handOffBeganNanos = isBegun ? System.nanoTime() : NEVER;
+        if (!isBegun) {
+            endHandOff(Step.Result.TIMEOUT);
+        } else if (handOffBeganNanos == NEVER) {
+            handOffBeganNanos = System.nanoTime();
+        }
+    }
+
+    private void endHandOff(Step.Result result) {
+        if (handOffBeganNanos != NEVER) {
+            region.observer().handedOff(result, System.nanoTime() - handOffBeganNanos);
+            handOffBeganNanos = NEVER;
+        }
     }
 
     /** For whose messages the hand-off waits. */

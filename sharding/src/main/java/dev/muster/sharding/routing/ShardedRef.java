@@ -1,6 +1,7 @@
 package dev.muster.sharding.routing;
 
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.OnceRef;
@@ -15,6 +16,7 @@ import dev.muster.sharding.codec.RequestKey;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.Addressee;
 import dev.muster.sharding.entity.EntityBehavior;
+import dev.muster.sharding.observation.Activity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +64,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-        return ask(request, timeout, null);
+        requireUsable(timeout);
+        Activity activity = region.observer().ask(id, request.getClass());
+        return ask(request, timeout, null, Activity.contextOf(activity), activity);
     }
 
     @Override
@@ -82,22 +86,42 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
         return region.hosting().encoded(request);
     }
 
-    <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout, @Nullable DeliveryKey key) {
+    /** One of the attempts of a request that runs once; together they are one activity. */
+    <R> CompletionStage<R> attempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
+        return ask(request, timeout, key, trace, null);
+    }
+
+    private static void requireUsable(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(LONGEST) > 0) {
             throw new IllegalArgumentException("timeout must be positive and at most " + LONGEST + ", was " + timeout);
         }
+    }
+
+    private static <R> CompletionStage<R> unsent(EntityException why, @Nullable Activity activity) {
+        if (activity != null) {
+            activity.end(why);
+        }
+        return CompletableFuture.failedFuture(why);
+    }
+
+    private <R> CompletionStage<R> ask(
+            Request<E, R> request,
+            Duration timeout,
+            @Nullable DeliveryKey key,
+            String trace,
+            @Nullable Activity activity) {
         if (!maySend()) {
-            return CompletableFuture.failedFuture(withoutLease());
+            return unsent(withoutLease(), activity);
         }
         Object payload;
         try {
             payload = region.hosting().payload(request);
         } catch (UnserializableMessage unserializable) {
-            return CompletableFuture.failedFuture(unserializable);
+            return unsent(unserializable, activity);
         }
-        PendingAsk<R> pending = region.node().asks().open(path, id, request.getClass(), timeout);
+        PendingAsk<R> pending = region.node().asks().open(path, id, request.getClass(), timeout, activity);
         if (!pending.isGivenUp()) {
-            Delivery delivery = new Delivery(region.hosting().typeName(), id, payload, pending, key);
+            Delivery delivery = new Delivery(region.hosting().typeName(), id, payload, pending, key, trace);
             pending.sends(delivery);
             if (sender == null) {
                 send(delivery);
@@ -122,8 +146,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
         if (!maySend()) {
             throw withoutLease();
         }
-        Delivery delivery =
-                new Delivery(region.hosting().typeName(), id, region.hosting().payload(request), region.told());
+        Object payload = region.hosting().payload(request);
+        String trace = region.observer().tell(id, request.getClass());
+        Delivery delivery = new Delivery(region.hosting().typeName(), id, payload, region.told(), null, trace);
         if (sender == null || !sender.holds(() -> leave(delivery))) {
             send(delivery);
         }

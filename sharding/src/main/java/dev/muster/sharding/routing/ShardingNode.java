@@ -12,6 +12,7 @@ import dev.muster.sharding.codec.RequestKey;
 import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.entity.Abilities;
 import dev.muster.sharding.entity.Hosting;
+import dev.muster.sharding.observation.Observers;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
 import dev.muster.sharding.placement.TypeRoles;
 import dev.muster.sharding.release.MessageRoles;
@@ -54,6 +55,8 @@ public final class ShardingNode implements Incoming, Abilities {
     /** How long a shard at rest waits for Pekko to begin: many shards move one after the other when a node leaves. */
     static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
 
+    private static final String KEEP_ROLLBACK = "muster.keep-rollback";
+
     private final ExtendedActorSystem system;
     private final Cluster cluster;
     private final NodeId self;
@@ -66,6 +69,8 @@ public final class ShardingNode implements Incoming, Abilities {
     /** Entity types whose events a former owner may still write. */
     private final Set<String> unfenced;
 
+    private final boolean keepsRollback;
+    private final Observers observers;
     private final AtomicLong numbers = new AtomicLong();
     private final ActorRef controlActor;
     private final Leaving leaving = new Leaving(this);
@@ -73,7 +78,10 @@ public final class ShardingNode implements Incoming, Abilities {
     private ShardingNode(ExtendedActorSystem system) {
         this.system = system;
         this.cluster = Cluster.get(system);
-        this.unfenced = unfenced(system.settings().config());
+        Config config = system.settings().config();
+        this.unfenced = unfenced(config);
+        this.keepsRollback = config.hasPath(KEEP_ROLLBACK) && config.getBoolean(KEEP_ROLLBACK);
+        this.observers = Observers.of(system);
         this.self = idOf(cluster.selfUniqueAddress());
         this.lease = NodeLease.of(Adapter.toTyped(system));
         this.tallies = ShardingTallies.of(system);
@@ -286,6 +294,12 @@ public final class ShardingNode implements Incoming, Abilities {
         return areAll(this::knowsStoredMessages);
     }
 
+    /** A former release could not read them, so there are none as long as it may come back. */
+    @Override
+    public boolean includeTraces() {
+        return !keepsRollback && areAll(roles -> hasLikeSelf(roles, MessageRoles.STORED_TRACES));
+    }
+
     @Override
     public boolean includeFence(String typeName) {
         return !unfenced.contains(typeName) && !unfenced.contains("*");
@@ -314,8 +328,12 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     private boolean knowsStoredMessages(Set<String> roles) {
-        return roles.contains(MessageRoles.STORED_MESSAGES)
-                || !cluster.selfMember().getRoles().contains(MessageRoles.STORED_MESSAGES);
+        return hasLikeSelf(roles, MessageRoles.STORED_MESSAGES);
+    }
+
+    /** Where this node does not have the role, as a plain Pekko application does not, all are alike. */
+    private boolean hasLikeSelf(Set<String> roles, String role) {
+        return roles.contains(role) || !cluster.selfMember().getRoles().contains(role);
     }
 
     /** Keys came with messages in pieces, of which members tell. Where this node tells nothing, as a plain Pekko application does not, all are alike. */
@@ -344,6 +362,7 @@ public final class ShardingNode implements Incoming, Abilities {
 
     void tick(long nowNanos) {
         regions.values().forEach(region -> region.entities().tick(nowNanos));
+        observers.tick(nowNanos);
     }
 
     void gone(NodeId node) {

@@ -12,6 +12,7 @@ import dev.muster.sharding.codec.SettledKey;
 import dev.muster.sharding.entity.Courier;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
+import dev.muster.sharding.observation.TraceContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,12 +33,8 @@ public final class StoredMessages implements Courier {
     public CompletionStage<@Nullable Object> send(Outgoing message, SendKey key) {
         try {
             Region region = region(message.to());
-            return ask(
-                    region,
-                    message.to(),
-                    message.message(),
-                    key,
-                    region.hosting().protocol().requestClass(message.message()));
+            Class<?> asked = region.hosting().protocol().requestClass(message.message());
+            return ask(message.to(), message.message(), key, asked, message.trace());
         } catch (NotYet unknown) {
             return CompletableFuture.failedFuture(new NotOwner(String.valueOf(unknown.getMessage())));
         }
@@ -48,7 +45,7 @@ public final class StoredMessages implements Courier {
         EntityName sender = message.origin().sender();
         SettledKey key = new SettledKey(message.origin().life(), message.number());
         try {
-            return ask(region(sender), sender, SettledKey.NO_REQUEST, key, SettledKey.class)
+            return ask(sender, SettledKey.NO_REQUEST, key, SettledKey.class, TraceContext.NONE)
                     .handle((reply, failure) -> failure instanceof RequestForgotten);
         } catch (NotYet unknown) {
             return CompletableFuture.completedFuture(false);
@@ -61,11 +58,11 @@ public final class StoredMessages implements Courier {
     }
 
     private CompletionStage<@Nullable Object> ask(
-            Region region, EntityName to, Encoded request, DeliveryKey key, Class<?> asked) {
-        ShardPath path = region.path(to.id());
+            EntityName to, Encoded request, DeliveryKey key, Class<?> asked, String trace) {
+        ShardPath path = region(to).path(to.id());
         PendingAsk<@Nullable Object> pending = node.asks().open(path, to.id(), asked, PATIENCE);
         if (!pending.isGivenUp()) {
-            Delivery delivery = new Delivery(to.type(), to.id(), request, pending, key);
+            Delivery delivery = new Delivery(to.type(), to.id(), request, pending, key, trace);
             pending.sends(delivery);
             path.send(delivery, null);
         }

@@ -52,7 +52,7 @@ final class ToldRequests implements Told {
                 dropped(failure);
             }
         });
-        ask.sends(new Delivery(told.entityType(), told.entityId(), told.request(), ask));
+        ask.sends(told.from(ask));
         ask.fail(Verdict.NOT_YET, text);
     }
 

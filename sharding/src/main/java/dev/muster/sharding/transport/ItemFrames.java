@@ -15,6 +15,7 @@ import dev.muster.sharding.codec.SendKey;
 import dev.muster.sharding.codec.SettledKey;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.codec.WireFields;
+import dev.muster.sharding.observation.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +89,7 @@ public final class ItemFrames {
                     .varint(delivery.replyTo().number());
             WireFields.write(protocols.encoded(delivery), out);
             write(delivery.key(), out);
+            writeTrace(delivery, out);
         } else if (item instanceof Item.Reply reply) {
             out.varint(reply.ask());
             WireFields.write(reply.answer(), out);
@@ -100,8 +102,20 @@ public final class ItemFrames {
             Delivery delivery = returned.delivery();
             out.string(delivery.entityType()).string(delivery.entityId()).string(returned.text());
             WireFields.write(protocols.encoded(delivery), out);
+            writeTrace(delivery, out);
         }
         return new Cbor(out.toBytes());
+    }
+
+    /** The last field, and only of a request that is in a trace: releases that do not know it pass over it. */
+    private static void writeTrace(Delivery delivery, FrameWriter out) {
+        if (!delivery.trace().isEmpty()) {
+            out.string(delivery.trace());
+        }
+    }
+
+    private static String readTrace(FrameReader in, int end) {
+        return in.isBefore(end) ? WireFields.trace(in) : TraceContext.NONE;
     }
 
     private static void write(@Nullable DeliveryKey key, FrameWriter out) {
@@ -186,7 +200,7 @@ public final class ItemFrames {
                 handler.flushed(flushed);
             }
             case RETURNED -> {
-                Item.Returned returned = readReturned(in);
+                Item.Returned returned = readReturned(in, end);
                 in.leave(end);
                 handler.returned(returned);
             }
@@ -216,15 +230,18 @@ public final class ItemFrames {
         long ask = in.varint();
         Encoded request = WireFields.encoded(in);
         DeliveryKey key = readKey(kind, in);
+        String trace = readTrace(in, end);
         in.leave(end);
-        handler.request(shard, epoch, new Delivery(entityType, entityId, request, ReplyTo.NOBODY, key), ask);
+        handler.request(shard, epoch, new Delivery(entityType, entityId, request, ReplyTo.NOBODY, key, trace), ask);
     }
 
-    private static Item.Returned readReturned(FrameReader in) {
+    private static Item.Returned readReturned(FrameReader in, int end) {
         String entityType = WireFields.name(in);
         String entityId = WireFields.name(in);
         String text = WireFields.text(in);
-        return new Item.Returned(new Delivery(entityType, entityId, WireFields.encoded(in), ReplyTo.NOBODY), text);
+        Encoded request = WireFields.encoded(in);
+        return new Item.Returned(
+                new Delivery(entityType, entityId, request, ReplyTo.NOBODY, null, readTrace(in, end)), text);
     }
 
     private static int kindOf(Item item) {

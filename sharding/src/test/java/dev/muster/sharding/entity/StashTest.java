@@ -24,7 +24,7 @@ class StashTest {
     @Test
     void messages_leave_in_the_order_they_came() {
         Fired tick = new Fired("tick", "now", null);
-        Piped pipe = new Piped(null, () -> "home");
+        Piped pipe = new Piped(null, () -> "home", "");
         room.admit(tick);
         room.admit(REQUEST);
         room.admit(pipe);
@@ -42,7 +42,7 @@ class StashTest {
 
         assertThat(room.admit(ASKED)).isFalse();
         assertThat(room.admit(REQUEST)).isTrue();
-        assertThat(room.admit(new Piped(null, () -> 1))).isTrue();
+        assertThat(room.admit(new Piped(null, () -> 1, ""))).isTrue();
         room.next();
         room.next();
         assertThat(room.admit(ASKED)).isFalse();
@@ -55,7 +55,7 @@ class StashTest {
     void emptying_the_room_hands_over_the_requests_of_others_only() {
         room.admit(new Fired("tick", 1, null));
         room.admit(REQUEST);
-        room.admit(new Piped(null, () -> 1));
+        room.admit(new Piped(null, () -> 1, ""));
         List<Delivery> left = new ArrayList<>();
 
         room.empty(left::add);

@@ -75,6 +75,8 @@ class EnvelopeSerializerTest {
             List.of(
                     new Life(-7, 12),
                     new Outgoing(12, new EntityName("Purse", "b"), new Encoded("add", Cbor.NONE), "tag"),
+                    new Outgoing(13, new EntityName("Purse", "b"), new Encoded("add", Cbor.NONE), "", "00-a-b-01"),
+                    new Reminder("traced", 1, new Encoded("add", Cbor.NONE), "", "00-a-b-01 state=1"),
                     new Settled(11),
                     new Incoming(ORIGIN, 3, Answer.of(Verdict.REJECTED, "no")),
                     new Forgotten(ORIGIN),

@@ -1,0 +1,58 @@
+package dev.muster.sharding.observation;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggerContextListener;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import org.slf4j.ILoggerFactory;
+import org.slf4j.Marker;
+
+/** Runs before Logback looks at any call of a logger, and stays when its configuration is read again. Loaded only where Logback is the backend. */
+final class LogbackHook extends TurboFilter implements LoggerContextListener {
+    private final Runnable action;
+
+    private LogbackHook(Runnable action) {
+        this.action = action;
+    }
+
+    /** False if Muster's classes do not see the Logback that is in use. */
+    static boolean install(ILoggerFactory backend, Runnable action) {
+        if (!(backend instanceof LoggerContext context)) {
+            return false;
+        }
+        LogbackHook hook = new LogbackHook(action);
+        context.addListener(hook);
+        hook.onReset(context);
+        return true;
+    }
+
+    @Override
+    public FilterReply decide(
+            Marker marker, Logger logger, Level level, String format, Object[] arguments, Throwable failure) {
+        action.run();
+        return FilterReply.NEUTRAL;
+    }
+
+    /** It comes first, so that other filters can go by the MDC. */
+    @Override
+    public void onReset(LoggerContext context) {
+        start();
+        context.getTurboFilterList().add(0, this);
+    }
+
+    @Override
+    public boolean isResetResistant() {
+        return true;
+    }
+
+    @Override
+    public void onStart(LoggerContext context) {}
+
+    @Override
+    public void onStop(LoggerContext context) {}
+
+    @Override
+    public void onLevelChange(Logger logger, Level level) {}
+}

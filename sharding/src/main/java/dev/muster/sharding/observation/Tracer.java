@@ -1,0 +1,33 @@
+package dev.muster.sharding.observation;
+
+import org.jspecify.annotations.Nullable;
+
+/** Makes spans of steps. It begins no trace: a step that is not part of one costs next to nothing. Thread safe. */
+public interface Tracer {
+    /** Whether this thread is in a span. */
+    boolean isInTrace();
+
+    /** A span below the one that this thread is in. */
+    Span begin(Step step);
+
+    /** A span below the one that has this {@linkplain Span#context context}, which may be on another node and long over. */
+    Span resume(Step step, String context);
+
+    /** One step in a trace. */
+    interface Span {
+        /** What travels with the messages that it sends: see {@link TraceContext}. Empty for a span that was resumed. */
+        String context();
+
+        /** A span below this one. */
+        Span child(Step step);
+
+        /** Has this thread be in this span, until it runs the result. */
+        Runnable enter();
+
+        /** The same for the span in which this one was begun. */
+        Runnable enterParent();
+
+        /** Called once. */
+        void end(Step.Result result, @Nullable Throwable failure);
+    }
+}
