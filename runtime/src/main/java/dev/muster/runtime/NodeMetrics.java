@@ -14,12 +14,14 @@ import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
+import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,6 +41,7 @@ final class NodeMetrics {
     /** The values of this moment; {@code startTime} is zero while the start lasts. */
     List<Metric> read(List<EventStream> streams, Duration startTime) {
         MetricList list = new MetricList();
+        itself(list);
         members(list);
         detection(list, node.membership());
         list.add("muster_local_shards", "Shards this node hosts.", "type", parts.localShards());
@@ -63,6 +66,7 @@ final class NodeMetrics {
                 "consumer",
                 consumers.failing());
         journal(list, JournalMetrics.of(node.system()));
+        journalSize(list);
         stores(list, StoreHealth.of(node.system()).faults());
         replication(list, parts.crdts().metrics());
         streams(list, streams);
@@ -73,6 +77,35 @@ final class NodeMetrics {
         list.add("muster_jvm_memory_used_bytes", "Memory the JVM uses.", "area", used);
         list.add("muster_start_seconds", "Time from the call of start until the node was up.", seconds(startTime));
         return list.metrics();
+    }
+
+    private void itself(MetricList list) {
+        list.add(
+                "muster_build_info",
+                "Always 1; the label says which Muster this is.",
+                "version",
+                Map.of(Version.text(), 1));
+        SortedMap<String, Integer> passing = new TreeMap<>();
+        node.readiness().checks().forEach(check -> passing.put(check, 1));
+        node.readiness().faults().forEach(fault -> passing.put(fault.check(), 0));
+        list.add("muster_ready", "1 while this condition of readiness holds.", "check", passing);
+        list.add(
+                "muster_downing_decisions_total",
+                "Decisions of this node to remove members.",
+                "ground",
+                parts.decisions());
+    }
+
+    /** Of the file and its write-ahead log; Cassandra has metrics of its own. */
+    private void journalSize(MetricList list) {
+        NodeSettings.Storage storage = node.settings().storage();
+        File file = storage.data().resolve("journal.db").toFile();
+        if (storage.store() == NodeSettings.Storage.Store.SQLITE && file.isFile()) {
+            list.add(
+                    "muster_journal_size_bytes",
+                    "What the SQLite journal takes on its disk.",
+                    file.length() + new File(file + "-wal").length());
+        }
     }
 
     private void members(MetricList list) {

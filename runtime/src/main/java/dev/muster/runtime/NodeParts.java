@@ -9,6 +9,7 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Review;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
@@ -31,11 +32,14 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -73,6 +77,7 @@ final class NodeParts {
     private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
 
     private final Timeline timeline = new Timeline(Clock.systemUTC());
+    private final Map<Decision.Ground, Long> decided = new ConcurrentHashMap<>();
     private volatile SortedMap<String, Integer> localShards = Collections.emptySortedMap();
 
     private NodeParts(Launch launch, Closing closing) {
@@ -231,8 +236,10 @@ final class NodeParts {
 
     private void keepTimeline(Closing closing) {
         closing.add(membership.subscribe(event -> timeline.record("member", sentence(event))));
-        closing.add(membership.onDecision(
-                decision -> timeline.record("downing", Review.of(decision).sentence())));
+        closing.add(membership.onDecision(decision -> {
+            decided.merge(decision.ground(), 1L, Long::sum);
+            timeline.record("downing", Review.of(decision).sentence());
+        }));
         Cancellable watch = system.scheduler()
                 .scheduleAtFixedRate(
                         SHARD_WATCH_INTERVAL, SHARD_WATCH_INTERVAL, this::lookAtShards, system.executionContext());
@@ -329,6 +336,15 @@ final class NodeParts {
     /** The timeline. */
     public Timeline timeline() {
         return timeline;
+    }
+
+    /** How often this node has decided to remove members, by the ground for it. */
+    public Map<String, Long> decisions() {
+        Map<String, Long> counts = new TreeMap<>();
+        for (Decision.Ground ground : Decision.Ground.values()) {
+            counts.put(ground.name().toLowerCase(Locale.ROOT), decided.getOrDefault(ground, 0L));
+        }
+        return counts;
     }
 
     /** Shards this node hosts by entity type, at most a second old. */

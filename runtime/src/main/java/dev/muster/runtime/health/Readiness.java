@@ -24,6 +24,11 @@ public final class Readiness {
         return this;
     }
 
+    /** The names of all conditions. */
+    public List<String> checks() {
+        return checks.stream().map(Check::name).toList();
+    }
+
     /** What keeps the node from serving; empty if it is ready. A check that throws has failed. */
     public List<Fault> faults() {
         List<Fault> faults = new ArrayList<>();
