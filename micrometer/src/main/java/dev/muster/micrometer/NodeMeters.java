@@ -1,0 +1,94 @@
+package dev.muster.micrometer;
+
+import dev.muster.runtime.health.Metric;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** A gauge or a counter for each value that a node publishes. Thread safe. */
+final class NodeMeters {
+    /** A scrape asks for each value, and has the node asked once. */
+    private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final MeterRegistry registry;
+    private final Supplier<List<Metric>> source;
+    private final Map<Series, Meter> meters = new HashMap<>();
+    private volatile Reading last;
+    private boolean isClosed;
+
+    private record Series(String name, String help, boolean isCounter, Tags tags) {}
+
+    private record Reading(long atNanos, Map<Series, Double> values) {}
+
+    NodeMeters(MeterRegistry registry, Supplier<List<Metric>> source) {
+        this.registry = registry;
+        this.source = source;
+        this.last = read(source);
+    }
+
+    /** Adds the meters of values that have come, and removes those of values that are gone. */
+    synchronized void refresh() {
+        if (isClosed) {
+            return;
+        }
+        Map<Series, Double> present = values();
+        Map.copyOf(meters).forEach((series, meter) -> {
+            if (!present.containsKey(series)) {
+                meters.remove(series);
+                registry.remove(meter);
+            }
+        });
+        present.keySet().forEach(series -> meters.computeIfAbsent(series, this::register));
+    }
+
+    synchronized void close() {
+        isClosed = true;
+        meters.values().forEach(registry::remove);
+        meters.clear();
+    }
+
+    private Meter register(Series series) {
+        String name = series.name().replaceFirst("_total$", "").replace('_', '.');
+        if (series.isCounter()) {
+            return FunctionCounter.builder(name, this, all -> all.valueOf(series))
+                    .description(series.help())
+                    .tags(series.tags())
+                    .register(registry);
+        }
+        return Gauge.builder(name, this, all -> all.valueOf(series))
+                .description(series.help())
+                .tags(series.tags())
+                .register(registry);
+    }
+
+    private double valueOf(Series series) {
+        return values().getOrDefault(series, series.isCounter() ? 0 : Double.NaN);
+    }
+
+    private Map<Series, Double> values() {
+        Reading present = last;
+        if (System.nanoTime() - present.atNanos() > FRESH_NANOS) {
+            present = read(source);
+            last = present;
+        }
+        return present.values();
+    }
+
+    private static Reading read(Supplier<List<Metric>> source) {
+        Map<Series, Double> values = new HashMap<>();
+        for (Metric metric : source.get()) {
+            metric.values().forEach((label, value) -> {
+                Tags tags = metric.label().isEmpty() ? Tags.empty() : Tags.of(metric.label(), label);
+                values.put(new Series(metric.name(), metric.help(), metric.isCounter(), tags), value);
+            });
+        }
+        return new Reading(System.nanoTime(), values);
+    }
+}

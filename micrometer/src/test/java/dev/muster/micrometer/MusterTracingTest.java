@@ -1,0 +1,278 @@
+package dev.muster.micrometer;
+
+import static io.opentelemetry.api.common.AttributeKey.stringKey;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.micrometer.Purse.Add;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Workflow;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.sdk.trace.data.SpanData;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MusterTracingTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Traces TRACES = new Traces();
+    private static final AtomicInteger IDS = new AtomicInteger();
+
+    private static Node here;
+    private static Node there;
+
+    static final class Order extends Workflow<Order, Order.Plan> {
+        record Plan(String purse) {}
+
+        Order() {
+            step("take", plan -> ask(Purse.class, plan.purse(), new Add(1)));
+            step("wait", plan -> pause(Duration.ofMillis(1)));
+            step(
+                    "ship",
+                    plan -> call(key -> {
+                        Observation.createNotStarted("shipping", TRACES.registry())
+                                .observe(() -> {});
+                        return CompletableFuture.completedFuture(key);
+                    }));
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path data) {
+        here = builder(data).start();
+        there = builder(data).seeds(here.self().node().address()).start();
+        await().atMost(PATIENCE).until(() -> there.readiness().faults().isEmpty());
+        MusterTracing.start(here, TRACES.registry());
+        MusterTracing.start(there, TRACES.registry());
+    }
+
+    private static Node.Builder builder(Path data) {
+        EntitySettings patient = EntitySettings.defaults().withAskTimeout(PATIENCE);
+        return Node.named("traced")
+                .data(data)
+                .shards(8)
+                .entity(Purse.class, Purse::new, patient)
+                .entity(Order.class, Order::new, patient);
+    }
+
+    @AfterAll
+    static void stop() {
+        there.close();
+        here.close();
+    }
+
+    @Test
+    void a_trace_shows_who_asked_whom_on_which_node_and_how_long_each_waited() {
+        EntityRef<Purse> purse = purseOf(there);
+
+        String trace = TRACES.begin(() -> purse.await(new Add(5)));
+
+        assertThat(TRACES.paths(trace))
+                .containsExactly(
+                        "root",
+                        "root > ask Purse.Add",
+                        "root > ask Purse.Add > handle Purse.Add",
+                        "root > ask Purse.Add > handle Purse.Add > persist Purse.Add");
+        SpanData ask = span(trace, "ask Purse.Add");
+        SpanData handle = span(trace, "handle Purse.Add");
+        assertThat(attribute(ask, "muster.node")).isEqualTo(here.self().node().address());
+        assertThat(attribute(handle, "muster.node"))
+                .isEqualTo(there.self().node().address());
+        assertThat(attribute(handle, "muster.entity.id")).isEqualTo(purse.id());
+        assertThat(nanos(ask)).isGreaterThan(nanos(handle));
+        assertThat(nanos(handle)).isGreaterThan(nanos(span(trace, "persist Purse.Add")));
+    }
+
+    @Test
+    void the_request_that_brings_an_entity_into_memory_has_its_recovery() {
+        String trace = TRACES.begin(() -> here.entity(Purse.class, "new").await(new Purse.Get()));
+
+        assertThat(TRACES.paths(trace)).contains("root > ask Purse.Get > recover Purse");
+    }
+
+    @Test
+    void a_trace_travels_with_a_tell_and_with_a_request_that_runs_once() {
+        EntityRef<Purse> purse = purseOf(there);
+
+        String trace = TRACES.begin(() -> {
+            purse.tell(new Purse.Get());
+            purse.once("key").await(new Add(1));
+        });
+
+        awaitPath(trace, "root > tell Purse.Get > handle Purse.Get");
+        awaitPath(trace, "root > ask Purse.Add > handle Purse.Add > persist Purse.Add");
+    }
+
+    @Test
+    void a_trace_travels_with_a_stored_message() {
+        EntityRef<Purse> payer = purseOf(here);
+        String payee = purseOf(there).id();
+
+        String trace = TRACES.begin(() -> payer.await(new Purse.Pay(payee)));
+
+        awaitPath(trace, "root > ask Purse.Pay > handle Purse.Pay > persist Purse.Pay > handle Purse.Add");
+    }
+
+    @Test
+    void what_an_entity_asks_and_pipes_and_what_a_caller_attaches_stay_in_the_trace() {
+        EntityRef<Purse> purse = purseOf(there);
+        String other = purseOf(here).id();
+
+        String trace = TRACES.begin(() -> purse.ask(new Purse.Copy(other))
+                .thenCompose(done -> purse.ask(new Purse.Get()))
+                .toCompletableFuture()
+                .join());
+
+        String copy = "root > ask Purse.Copy > handle Purse.Copy > ";
+        awaitPath(trace, copy + "ask Purse.Get > handle Purse.Get");
+        awaitPath(trace, copy + "pipe Purse.Copy > handle Purse.Piped > persist Purse.Piped");
+        awaitPath(trace, "root > ask Purse.Get > handle Purse.Get");
+    }
+
+    @Test
+    void all_steps_of_a_workflow_are_in_the_trace_that_started_it() {
+        String purse = purseOf(there).id();
+
+        String trace = TRACES.begin(() -> here.entity(Order.class, "17").await(Order.start(new Order.Plan(purse))));
+
+        String started = "root > ask Order.Start > handle Order.Start > persist Order.Start > ";
+        awaitPath(trace, started + "handle Purse.Add");
+        awaitPath(
+                trace,
+                started + "handle Order.Answer > persist Order.Answer > handle Order.Due > pipe Order.Due > shipping");
+    }
+
+    @Test
+    void a_failure_is_an_error_and_a_rejection_is_none() {
+        EntityRef<Purse> purse = purseOf(there);
+
+        String trace = TRACES.begin(() -> {
+            assertThatThrownBy(() -> purse.await(new Add(0))).isInstanceOf(RequestRejected.class);
+            assertThatThrownBy(() -> purse.await(new Purse.Break())).isInstanceOf(EntityFailed.class);
+        });
+
+        assertThat(attribute(span(trace, "ask Purse.Add"), "muster.result")).isEqualTo("rejected");
+        assertThat(span(trace, "ask Purse.Add").getStatus().getStatusCode()).isNotEqualTo(StatusCode.ERROR);
+        assertThat(span(trace, "ask Purse.Break").getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
+        assertThat(span(trace, "handle Purse.Break").getEvents().toString()).contains("as it was asked to");
+    }
+
+    @Test
+    void a_request_outside_a_trace_makes_no_span() {
+        EntityRef<Purse> purse = purseOf(there);
+
+        purse.await(new Add(1));
+
+        assertThat(TRACES.all()).noneMatch(span -> purse.id().equals(attribute(span, "muster.entity.id")));
+    }
+
+    @Test
+    void a_reminder_is_in_its_trace_after_a_stop_of_the_whole_cluster(@TempDir Path data) {
+        assertThat(remindedAfterRestart(builder(data)))
+                .contains(
+                        "root > ask Purse.AddLater > handle Purse.AddLater > persist Purse.AddLater > handle Purse.Add");
+    }
+
+    @Test
+    void no_trace_is_stored_while_a_former_release_may_come_back(@TempDir Path data) {
+        assertThat(remindedAfterRestart(builder(data).settings(Map.of("muster.keep-rollback", true))))
+                .noneMatch(path -> path.endsWith("handle Purse.Add"));
+    }
+
+    /** The reminder is set anew, ever later, until the node has stopped before it came. */
+    private static Iterable<String> remindedAfterRestart(Node.Builder builder) {
+        for (long millis = 4000; ; millis *= 2) {
+            Purse.AddLater later = new Purse.AddLater(millis);
+            String id = "reminded-" + millis;
+            long dueMillis = System.currentTimeMillis() + millis;
+            String trace;
+            try (Node node = builder.start()) {
+                MusterTracing.start(node, TRACES.registry());
+                trace = TRACES.begin(() -> node.entity(Purse.class, id).await(later));
+            }
+            try (Node node = builder.start()) {
+                MusterTracing.start(node, TRACES.registry());
+                if (System.currentTimeMillis() < dueMillis) {
+                    await().atMost(PATIENCE)
+                            .until(() -> node.entity(Purse.class, id).await(new Purse.Get()) == 1);
+                    return TRACES.paths(trace);
+                }
+            }
+        }
+    }
+
+    @Test
+    void a_handler_of_observations_that_throws_fails_no_request(@TempDir Path data) {
+        ObservationRegistry broken = ObservationRegistry.create();
+        AtomicInteger thrown = new AtomicInteger();
+        broken.observationConfig().observationHandler(new ObservationHandler<>() {
+            @Override
+            public boolean supportsContext(Observation.Context context) {
+                return "muster.span".equals(context.getName());
+            }
+
+            @Override
+            public void onStop(Observation.Context context) {
+                throw new IllegalStateException("broken " + thrown.incrementAndGet());
+            }
+        });
+        try (Node node = builder(data).start()) {
+            MusterTracing.start(node, broken);
+
+            Long sum = Observation.createNotStarted("root", broken)
+                    .observe(() -> node.entity(Purse.class, "a").await(new Add(5)));
+
+            assertThat(sum).isEqualTo(5);
+            assertThat(thrown).hasPositiveValue();
+        }
+    }
+
+    /** One that no other test uses, in the memory of a node, as {@code here} reaches it. */
+    private static EntityRef<Purse> purseOf(Node owner) {
+        while (true) {
+            EntityRef<Purse> purse = here.entity(Purse.class, "purse-" + IDS.incrementAndGet());
+            purse.await(new Purse.Get());
+            if (here.where(Purse.class, purse.id())
+                    .toCompletableFuture()
+                    .join()
+                    .equals(Optional.of(owner.self().node()))) {
+                return purse;
+            }
+        }
+    }
+
+    private static void awaitPath(String trace, String path) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(TRACES.paths(trace)).contains(path));
+    }
+
+    private static SpanData span(String trace, String name) {
+        return TRACES.of(trace).stream()
+                .filter(span -> span.getName().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static String attribute(SpanData span, String key) {
+        return span.getAttributes().get(stringKey(key));
+    }
+
+    private static long nanos(SpanData span) {
+        return span.getEndEpochNanos() - span.getStartEpochNanos();
+    }
+}
