@@ -39,6 +39,11 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
+        <artifactId>muster-ctl</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
         <artifactId>muster-faults</artifactId>
         <version>${revision}</version>
       </dependency>
@@ -70,6 +75,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-sharding</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-spring-boot-starter</artifactId>
         <version>${revision}</version>
       </dependency>
       <dependency>

@@ -97,8 +97,7 @@ class KubernetesTest {
 
     @Test
     void probes_and_clients_ask_where_the_node_answers() {
-        List<Probe> probes =
-                List.of(container.getStartupProbe(), container.getLivenessProbe(), container.getReadinessProbe());
+        List<Probe> probes = probes(container);
 
         assertThat(probes)
                 .extracting(probe -> probe.getHttpGet().getPath())
@@ -138,6 +137,28 @@ class KubernetesTest {
         assertThat(manifests.pod().getEnableServiceLinks()).isFalse();
         assertThat(Variables.read(environment).network().address())
                 .isEqualTo(settings.network().address());
+    }
+
+    @Test
+    void a_spring_boot_service_is_probed_at_its_management_port_and_its_node_has_no_server() throws IOException {
+        Manifests boot = manifests.patched(Manifests.FOLDER.resolve("patches/spring-boot.yaml"));
+        Map<String, String> variables = boot.environment("10.1.2.3", "secret");
+
+        assertThat(probes(boot.container()))
+                .extracting(probe -> boot.port(probe.getHttpGet().getPort())
+                        + probe.getHttpGet().getPath())
+                .containsExactly(
+                        "8081/actuator/health/liveness",
+                        "8081/actuator/health/liveness",
+                        "8081/actuator/health/readiness");
+        assertThat(variables)
+                .containsEntry("MANAGEMENT_SERVER_PORT", "8081")
+                .containsEntry("SERVER_PORT", String.valueOf(targetOf(service("shop"))));
+        assertThat(Variables.read(variables).web().port()).isEqualTo(-1);
+    }
+
+    private static List<Probe> probes(Container container) {
+        return List.of(container.getStartupProbe(), container.getLivenessProbe(), container.getReadinessProbe());
     }
 
     private int targetOf(Service service) {

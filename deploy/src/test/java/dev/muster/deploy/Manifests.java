@@ -18,6 +18,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,6 +29,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** What {@code kubectl apply -f deploy/kubernetes} would send, read strictly into the model of the API. */
@@ -39,7 +43,7 @@ record Manifests(List<HasMetadata> resources) {
             "v1 Service", Service.class);
     private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
 
-    static final YAMLMapper YAML = YAMLMapper.builder()
+    private static final YAMLMapper YAML = YAMLMapper.builder()
             .annotationIntrospector(new NoOtherFields())
             .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
@@ -69,7 +73,7 @@ record Manifests(List<HasMetadata> resources) {
         return documents.stream().map(Manifests::resource).toList();
     }
 
-    static HasMetadata resource(JsonNode written) {
+    private static HasMetadata resource(JsonNode written) {
         String kind = written.path("apiVersion").asString() + " "
                 + written.path("kind").asString();
         HasMetadata resource = YAML.treeToValue(written, Objects.requireNonNull(KINDS.get(kind), kind));
@@ -78,6 +82,32 @@ record Manifests(List<HasMetadata> resources) {
                 .as("the types in " + kind)
                 .isEqualTo(written);
         return resource;
+    }
+
+    /** The StatefulSet after a strategic merge patch, as far as that is about lists whose entries have names. */
+    Manifests patched(Path patch) throws IOException {
+        JsonNode set = YAML.readTree(YAML.writeValueAsString(set()));
+        return new Manifests(List.of(resource(merged(set, YAML.readTree(Files.readString(patch))))));
+    }
+
+    private static JsonNode merged(JsonNode base, JsonNode patch) {
+        if (base instanceof ObjectNode object) {
+            patch.forEachEntry((name, value) -> object.set(name, merged(object.path(name), value)));
+            return object;
+        }
+        if (base instanceof ArrayNode list) {
+            for (JsonNode entry : patch) {
+                Predicate<JsonNode> isMeant = other -> other.path("name").equals(entry.path("name"));
+                Optional<JsonNode> meant = list.valueStream().filter(isMeant).findFirst();
+                if (entry.path("$patch").asString("").equals("delete")) {
+                    list.removeIf(meant.orElseThrow()::equals);
+                } else {
+                    meant.ifPresentOrElse(found -> merged(found, entry), () -> list.add(entry));
+                }
+            }
+            return list;
+        }
+        return patch;
     }
 
     <T> List<T> all(Class<T> kind) {
