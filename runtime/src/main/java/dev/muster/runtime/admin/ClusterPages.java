@@ -27,7 +27,13 @@ final class ClusterPages {
     private final Survey survey;
 
     /** @param healthy whether every member is up, reachable and ready, and has said so */
-    record Status(String cluster, String node, boolean healthy, List<JsonNode> rows, List<Missing> missing) {}
+    record Status(
+            String cluster,
+            String node,
+            boolean healthy,
+            List<String> unreachable,
+            List<JsonNode> rows,
+            List<Missing> missing) {}
 
     record Members(String cluster, List<Views.MemberRow> rows) {}
 
@@ -46,13 +52,18 @@ final class ClusterPages {
 
     Status status() {
         Report report = survey.ofAll(question("status"));
+        List<String> unreachable = node.membership().members().stream()
+                .filter(member -> !member.isReachable())
+                .map(member -> member.node().address())
+                .toList();
         boolean isHealthy = report.missing().isEmpty()
                 && report.rows().stream().allMatch(row -> row.path("ready").asBoolean())
-                && node.membership().members().stream().allMatch(Member::isReachable);
+                && unreachable.isEmpty();
         return new Status(
                 node.settings().clusterName(),
                 node.self().node().address(),
                 isHealthy,
+                unreachable,
                 report.rows(),
                 report.missing());
     }

@@ -1,0 +1,27 @@
+package dev.muster.ctl;
+
+/** How a command ends. Scripts rely on the codes. */
+enum Exit {
+    /** It is done, and all is well. */
+    OK(0),
+    /** The cluster has answered that something is wrong, is not there, or is not done. */
+    TROUBLE(1),
+    /** The arguments make no sense. */
+    USAGE(2),
+    /** The node has not answered, or cannot now. */
+    NO_ANSWER(3),
+    /** The node wants another token, or to be asked by another name. */
+    DENIED(4),
+    /** What is shown lacks the part of some member. */
+    INCOMPLETE(5);
+
+    private final int code;
+
+    Exit(int code) {
+        this.code = code;
+    }
+
+    int code() {
+        return code;
+    }
+}

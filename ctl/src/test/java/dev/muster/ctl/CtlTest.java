@@ -1,0 +1,197 @@
+package dev.muster.ctl;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The command against a server that says what a test wants. */
+class CtlTest {
+    private static final String HARMFUL = "a\u001b[31m\n\r\t\u009b\u202e\u2028\udb40\udc41ä";
+    private static final String TOKEN = "Bearer 0123456789abcdef0123456789abcdef";
+
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private HttpServer server;
+    private String url;
+    private volatile int status = 200;
+    private volatile String body = "{\"rows\":[]}";
+    private volatile boolean isEndless;
+
+    @BeforeEach
+    void serve() throws IOException {
+        Shop.writeToken();
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0), 0);
+        url = "http://127.0.0.1:" + server.getAddress().getPort();
+        server.createContext("/", exchange -> {
+            requests.add(exchange.getRequestURI() + " "
+                    + exchange.getRequestHeaders().getFirst("Authorization"));
+            exchange.getResponseHeaders().set("Location", url + "/elsewhere");
+            exchange.sendResponseHeaders(status, 0);
+            exchange.getResponseBody().write(body.getBytes(UTF_8));
+            exchange.getResponseBody().flush();
+            if (!isEndless) {
+                exchange.close();
+            }
+        });
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    @Test
+    void the_path_of_the_address_is_kept_and_an_id_stays_one_value() {
+        Run.at(url + "/actuator/pages/", "where", "--", "Cart", "-@a/../b &c=d+ä#");
+
+        assertThat(requests)
+                .containsExactly(
+                        "/actuator/pages/muster/where?type=Cart&id=-%40a%2F..%2Fb+%26c%3Dd%2B%C3%A4%23 " + TOKEN);
+    }
+
+    @Test
+    void an_id_that_begins_with_an_at_sign_is_no_file_of_arguments() {
+        Run.at(url, "where", "Cart", "@pom.xml");
+
+        assertThat(requests).containsExactly("/muster/where?type=Cart&id=%40pom.xml " + TOKEN);
+    }
+
+    @Test
+    void the_token_goes_only_where_it_is_needed_and_follows_no_redirect() {
+        Run.at(url, "members");
+        status = 302;
+
+        assertThat(Run.at(url, "locks").code()).isEqualTo(3);
+        assertThat(requests).containsExactly("/muster/members null", "/muster/locks " + TOKEN);
+    }
+
+    @Test
+    void beside_a_node_its_own_variables_say_where_to_ask(@TempDir Path folder) throws IOException {
+        Path token = Files.writeString(folder.resolve("token"), "\uFEFFsaved-by-an-editor\r\n");
+        String port = Integer.toString(server.getAddress().getPort());
+
+        Run run = Run.in(
+                Map.of(
+                        "MUSTER_WEB_PORT",
+                        port,
+                        "MUSTER_WEB_HOST",
+                        "0.0.0.0",
+                        "MUSTER_WEB_TOKEN_FILE",
+                        token.toString()),
+                "locks");
+
+        assertThat(run).isEqualTo(new Run(0, "nothing is held or waited for" + System.lineSeparator(), ""));
+        assertThat(requests).containsExactly("/muster/locks Bearer saved-by-an-editor");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hot", "hot --json", "entity Cart a", "events Cart", "events Cart --json", "where Cart a"})
+    void users_text_neither_colours_nor_breaks_a_line(String command) throws IOException {
+        body = """
+                {"id":%1$s,"shard":1,"next":"","rows":[{"id":%1$s}],"events":[{"id":%1$s,"event":"E","value":%1$s}],
+                 "missing":[{"member":"a:1","reason":%1$s}]}""".formatted(new ObjectMapper().writeValueAsString(HARMFUL));
+
+        Run run = Run.at(url, command.split(" ", -1));
+
+        assertThat(run.out()).containsIgnoringCase("a\\u001b[31m\\n").contains("\\u009b\\u202e\\u2028\\udb40\\udc41ä");
+        assertThat((run.out() + run.err()).lines()).allMatch(line -> line.matches("[ -~ä]*"));
+    }
+
+    @Test
+    void escaped_json_means_the_same_and_is_ascii_where_the_terminal_is() throws IOException {
+        body = "{\"rows\":[{\"id\":" + new ObjectMapper().writeValueAsString(HARMFUL) + "}]}";
+        StringWriter out = new StringWriter();
+
+        Ctl.run(Map.of(), new Terminal(new PrintWriter(out), new PrintWriter(out), false), "hot", "--json", "-u", url);
+
+        assertThat(out.toString().strip()).matches("[ -~]*");
+        assertThat(new Run(0, out.toString(), "").column("id")).containsExactly(HARMFUL);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            200 | {"rows":[],"missing":[{"member":"a:1","reason":"is silent"}]} | 5 | a:1 is silent
+            200 | {"rows":[],"omitted":7}                                       | 5 | 7 more rows
+            200 | {"status":"UP"}                                               | 3 | is no node of Muster
+            200 | <html>                                                        | 3 | not with a page of Muster
+            400 | {"detail":"no such type"}                                     | 2 | no such type
+            401 | {"detail":"not the token"}                                    | 4 | not the token
+            404 | {"detail":"nothing is served at /muster/locks"}               | 3 | runs an earlier release
+            409 | {"detail":"not now"}                                          | 1 | not now
+            502 | Bad Gateway                                                   | 3 | answers 502
+            """)
+    void the_exit_code_says_what_kind_of_answer_it_was(int answered, String document, int code, String sentence) {
+        status = answered;
+        body = document;
+
+        Run run = Run.at(url, "locks");
+
+        assertThat(run.err()).contains(sentence).hasLineCount(1);
+        assertThat(run.code()).isEqualTo(code);
+    }
+
+    @Test
+    void an_answer_that_never_ends_is_given_up() {
+        isEndless = true;
+
+        Run run = Run.at(url, "members", "--timeout", "1s");
+
+        assertThat(run.err()).contains("did not answer within 1 s");
+        assertThat(run.code()).isEqualTo(3);
+    }
+
+    @Test
+    void a_member_that_stays_is_not_reported_as_drained() {
+        body = "{\"member\":\"a:1\",\"uid\":\"7\",\"rows\":[{\"uid\":\"7\"}]}";
+
+        Run run = Run.at(url, "drain", "a:1", "--wait", "1s");
+
+        assertThat(run.out()).contains("a:1 is leaving");
+        assertThat(run.code()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            stats                             | Unmatched argument
+            journal                           | Missing required subcommand
+            workflows                         | --stuck
+            where Cart                        | Missing required parameter: 'ID'
+            events Cart --since yesterday     | a time must be like 30s
+            events Cart --since 1m --after 3  | give one
+            members --timeout 0               | --timeout must be between
+            members --url file:///pom.xml     | --url must be like
+            locks --token-file target/nothing | there is no token file
+            locks --token-file pom.xml        | must have one word
+            """)
+    void arguments_that_make_no_sense_reach_no_node(String command, String sentence) {
+        Run run = Run.at(url, command.split(" ", -1));
+
+        assertThat(run.err()).contains(sentence);
+        assertThat(run.code()).isEqualTo(2);
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void no_address_is_guessed() {
+        assertThat(Run.in(Map.of(), "status").err()).contains("say which node to ask");
+    }
+}

@@ -1,0 +1,29 @@
+package dev.muster.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.Node;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OnSqliteIT extends StoredEntitiesContract {
+    @Override
+    Node.Builder stored(Node.Builder node) {
+        return node;
+    }
+
+    @Test
+    void a_node_starts_on_a_backup_that_a_running_one_has_made(@TempDir Path restored) throws IOException {
+        Run backup = run("journal", "backup", "--json");
+        Files.copy(Path.of(backup.json().path("file").asText()), restored.resolve("journal.db"));
+
+        try (Node node =
+                Shop.serve(Node.named("restored").port(0).data(restored)).start()) {
+            assertThat(node.entity(Shop.Cart.class, "asleep").await(new Shop.Cart.Add("third")))
+                    .isEqualTo(3);
+        }
+    }
+}

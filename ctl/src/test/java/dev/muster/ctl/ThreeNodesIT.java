@@ -1,0 +1,206 @@
+package dev.muster.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.ctl.Shop.Bell;
+import dev.muster.ctl.Shop.Cart;
+import dev.muster.ctl.Shop.Order;
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Every command against three processes, asked through n1: while all are well, while n3 stands still, and when it has been killed. The member n2 has no pages.
+ * A command that did not end by itself would fail the test with its patience.
+ */
+class ThreeNodesIT {
+    private String url;
+    private ClusterNode first;
+    private ClusterNode second;
+    private ClusterNode third;
+
+    /** Ids of entities on the second and on the third node. */
+    private String onSecond;
+
+    private String onThird;
+
+    @BeforeAll
+    static void token() {
+        Shop.writeToken();
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            setup = Shop.class,
+            jvmFlags = {"-Dmuster.downing.local.stable-after=600s", "-Dmuster.downing.local.give-up-after=600s"})
+    void each_command_answers_while_one_of_three_nodes_is_stopped(Cluster cluster) {
+        fill(cluster);
+        String thirdsPages = third.call(node -> node.webAddress().toString());
+        expect("status", 0, "test is healthy: 3 of 3 members are ready");
+        expect("locks --json", 0, run -> assertThat(run.column("name")).containsExactly("of-n2", "of-n3", "of-n3"));
+        expect("hot Bell", 0, onSecond, onThird);
+        expect("workflows --stuck", 1, "no address for " + onSecond, "no address for " + onThird);
+        expect(
+                "shards Cart --json",
+                0,
+                run -> assertThat(run.column("shard")).doesNotHaveDuplicates().hasSize(16));
+
+        third.pause();
+        whileOneStandsStill();
+        Run direct = Run.at(thirdsPages, "status", "--timeout", "1s");
+        assertThat(direct.err()).contains("did not answer within 1 s");
+        assertThat(direct.code()).isEqualTo(3);
+
+        third.kill();
+        whenOneHasEnded();
+
+        expect("drain " + second.address(), 0, second.address() + " has left the cluster");
+        expect("members --json", 0, run -> assertThat(run.column("address")).containsExactly(first.address()));
+        String id = onSecond;
+        assertThat(first.<Integer>call(node -> node.entity(Cart.class, id).await(new Cart.Add("more"))))
+                .isEqualTo(2);
+        expect("drain " + first.address(), 1, "no other member is up");
+    }
+
+    /** At the same time, as most of them wait for the silent member. */
+    private void whileOneStandsStill() {
+        String silent = "muster ctl: " + third.address() + " did not answer within 3 s";
+        String unreachable = third.address() + " is unreachable";
+        expect("status", 1, "NOT healthy: 2 of 3 members are ready; " + unreachable, silent);
+        List<Runnable> commands = List.of(
+                () -> expect(
+                        "members --json",
+                        0,
+                        run -> assertThat(run.column("reachable")).containsExactlyInAnyOrder("true", "true", "false")),
+                () -> expect("shards", 5, second.address(), silent),
+                () -> expect("hot", 5, onSecond, silent),
+                () -> expect("decisions", 5, "no member has downed another, as far as members have said", silent),
+                () -> expect("locks", 5, "of-n2", "waits", silent),
+                () -> expect("workflows --stuck", 1, "no address for " + onSecond, silent),
+                () -> expect("log debug com.example", 5, second.address(), "DEBUG", silent),
+                () -> expect("where Cart " + onSecond, 0, " on " + second.address()),
+                () -> expect("where Cart " + onThird, 1, " on " + third.address() + ", which is unreachable"),
+                () -> expect("where Price " + onSecond, 0, " on " + second.address()),
+                () -> expect("entity Cart " + onThird, 0, "\"last\" : \"tea\""),
+                () -> expect("events Cart --since 1h", 0, onThird + " #1  Added {\"item\":\"tea\"}"),
+                () -> expect("journal size", 0, "journal.db] has"),
+                () -> expect("journal backup", 0, "backups", "events of"),
+                () -> expect("drain " + second.address(), 1, "is not drained: " + unreachable));
+        commands.stream()
+                .map(command -> CompletableFuture.runAsync(command, task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        assertThat(isDebugged(second)).isTrue();
+    }
+
+    private void whenOneHasEnded() {
+        expect("status", 0, "test is healthy: 2 of 2 members are ready");
+        expect(
+                "members --json",
+                0,
+                run -> assertThat(run.column("address")).containsExactlyInAnyOrder(first.address(), second.address()));
+        expect("decisions", 0, "downed " + third.address());
+        expect("where Cart " + onThird, 0, run -> assertThat(run.out()).doesNotContain(third.address()));
+        expect("shards", 0, first.address(), second.address());
+        expect("hot", 0, onSecond);
+        expect("locks --json", 0, run -> assertThat(run.column("waitsFor")).containsExactly("null", "null"));
+        expect("workflows --stuck", 1, "no address for " + onSecond);
+        expect("entity Cart " + onThird, 0, "\"last\" : \"tea\"");
+        expect("events Cart --since 1h", 0, onThird + " #1");
+        expect("journal size", 0, "journal.db] has");
+        expect("journal backup", 0, "events of");
+        expect("log inherit com.example --member " + second.address(), 0, "INHERIT");
+        assertThat(List.of(isDebugged(first), isDebugged(second))).containsExactly(true, false);
+        expect("drain " + third.address(), 2, "must name one of the members");
+    }
+
+    @Test
+    void a_drained_process_ends_with_exit_code_0_whatever_threads_it_has(@TempDir Path data) throws Exception {
+        Path log = data.resolve("log");
+        Process node = Run.java("-cp", System.getProperty("java.class.path"), Shop.class.getName(), data.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            url = await().atMost(Shop.PATIENCE).until(() -> pagesIn(log), pages -> !pages.isEmpty());
+
+            expect("drain 127.0.0.1 --force --timeout 2m", 0, "has left the cluster");
+
+            assertThat(node.waitFor(2, TimeUnit.MINUTES)).isTrue();
+            assertThat(Files.readString(log)).contains("muster: an operator has drained this node");
+            assertThat(node.exitValue()).isZero();
+        } finally {
+            node.destroyForcibly();
+        }
+    }
+
+    private static String pagesIn(Path log) throws IOException {
+        return Files.readAllLines(log).stream()
+                .filter(line -> line.startsWith("pages "))
+                .map(line -> line.substring("pages ".length()))
+                .findFirst()
+                .orElse("");
+    }
+
+    private void fill(Cluster cluster) {
+        cluster.awaitAllUp();
+        first = cluster.node("n1");
+        second = cluster.node("n2");
+        third = cluster.node("n3");
+        url = first.call(node -> node.webAddress().toString());
+        first.run(node -> IntStream.range(0, 100)
+                .forEach(i -> node.entity(Cart.class, "id-" + i).await(new Cart.Add("tea"))));
+        onSecond = idOn(cluster, second);
+        onThird = idOn(cluster, third);
+        for (String id : List.of(onSecond, onThird)) {
+            second.run(node -> {
+                node.entity(Order.class, id).await(Order.start(new Order.Plan(id)));
+                node.entity(Shop.Price.class, id).await(new Shop.Price.Drop());
+                IntStream.range(0, 300).forEach(i -> node.entity(Bell.class, id).await(new Bell.Ring()));
+            });
+        }
+        second.run(node -> node.locks().acquire("of-n2", Shop.PATIENCE));
+        third.run(node -> node.locks().acquire("of-n3", Shop.PATIENCE));
+        first.run(node -> new Thread(() -> node.locks().acquire("of-n3", Duration.ofHours(1))).start());
+    }
+
+    private static String idOn(Cluster cluster, ClusterNode owner) {
+        return IntStream.range(0, 100)
+                .mapToObj(i -> "id-" + i)
+                .filter(id -> cluster.ownerOf(Cart.class, id).equals(owner))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static boolean isDebugged(ClusterNode member) {
+        return member.call(node -> LoggerFactory.getLogger("com.example.Shop").isDebugEnabled());
+    }
+
+    private void expect(String command, int code, String... texts) {
+        expect(command, code, run -> assertThat(run.out() + run.err()).contains(texts));
+    }
+
+    /** Asks again while the cluster has not noticed yet, or the machine is too busy for a member to answer in time. */
+    private void expect(String command, int code, Consumer<Run> check) {
+        await(command).atMost(Shop.PATIENCE).pollDelay(Duration.ZERO).untilAsserted(() -> {
+            Run run = Run.at(url, command.split(" ", -1));
+            assertThat(run.code()).as(run.toString()).isEqualTo(code);
+            check.accept(run);
+        });
+    }
+}
