@@ -34,6 +34,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.muster</groupId>
+      <artifactId>muster-micrometer</artifactId>
+      <version>${revision}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
     </dependency>
     <dependency>

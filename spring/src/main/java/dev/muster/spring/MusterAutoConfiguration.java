@@ -23,7 +23,7 @@ import org.springframework.boot.autoconfigure.availability.ApplicationAvailabili
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.availability.ApplicationAvailability;
-import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Scope;
@@ -74,7 +74,7 @@ public final class MusterAutoConfiguration {
     }
 
     @Bean
-    NodeLifecycle musterLifecycle(Node node, ApplicationContext context) {
+    NodeLifecycle musterLifecycle(Node node, ConfigurableApplicationContext context) {
         return new NodeLifecycle(node, context);
     }
 

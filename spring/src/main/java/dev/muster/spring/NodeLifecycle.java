@@ -2,13 +2,16 @@ package dev.muster.spring;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.admin.Drain;
+import dev.muster.runtime.web.Pages;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
@@ -21,16 +24,30 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     private static final int PHASE = 1024;
 
     private final Node node;
-    private final ApplicationContext context;
+    private final ConfigurableApplicationContext context;
+    private final Pages pages;
+    private final CompletableFuture<Void> nodesTurn = new CompletableFuture<>();
     private volatile boolean isClosing;
 
-    NodeLifecycle(Node node, ApplicationContext context) {
+    NodeLifecycle(Node node, ConfigurableApplicationContext context) {
         this.node = node;
         this.context = context;
+        this.pages = node.pages();
+        node.closeFirst(this::followDrain);
         // On a thread of its own, as listeners may block or end the process.
         CompletionStage<Void> unused = node.system()
                 .getWhenTerminated()
                 .thenRunAsync(this::ended, task -> new Thread(task, "muster-node-end").start());
+    }
+
+    /** An operator who drains the node means what SIGTERM does: the application closes, and the node waits for its turn. */
+    private void followDrain() {
+        if (Drain.of(node.system()).isAsked()) {
+            Thread closing = new Thread(context::close, "muster-application-end");
+            closing.setDaemon(false);
+            closing.start();
+            nodesTurn.join();
+        }
     }
 
     private void ended() {
@@ -45,7 +62,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     public void onApplicationEvent(ContextClosedEvent event) {
         if (event.getApplicationContext().equals(context)) {
             isClosing = true;
-            node.pages().close();
+            pages.close();
         }
     }
 
@@ -63,6 +80,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     @Override
     public void stop() {
         if (isClosing) {
+            nodesTurn.complete(null);
             node.close();
         }
     }
@@ -71,6 +89,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     @Override
     public void destroy() {
         isClosing = true;
+        nodesTurn.complete(null);
     }
 
     @Override

@@ -1,10 +1,13 @@
 package dev.muster.spring.shop;
 
+import static dev.muster.spring.shop.RunningShop.eventually;
 import static dev.muster.spring.shop.RunningShop.send;
 import static dev.muster.spring.shop.RunningShop.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.datastax.oss.driver.api.core.CqlSession;
+import dev.muster.micrometer.MusterTracing;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -26,11 +29,7 @@ class SeparatePortTest {
 
     @BeforeAll
     static void start(@TempDir Path data) {
-        shop = RunningShop.start(
-                data,
-                "management.server.port=0",
-                "management.server.address=127.0.0.1",
-                "management.endpoints.web.exposure.include=health,prometheus");
+        shop = RunningShop.start(data, "management.server.port=0", "management.server.address=127.0.0.1");
     }
 
     @AfterAll
@@ -41,6 +40,7 @@ class SeparatePortTest {
     @Test
     void the_pages_are_on_the_management_port_and_not_on_that_of_the_application() {
         assertThat(send(shop.management("/metrics")).body()).contains("muster_lease_seconds");
+        assertThat(send(shop.management("/muster/status")).body()).contains("shop");
         assertThat(status(shop.management("/ready"))).isEqualTo(200);
         assertThat(status(shop.application("/metrics"))).isEqualTo(404);
         assertThat(status(shop.application("/muster/sales"))).isEqualTo(404);
@@ -75,6 +75,19 @@ class SeparatePortTest {
 
         AvailabilityChangeEvent.publish(shop.context(), ReadinessState.ACCEPTING_TRAFFIC);
         assertThat(status(shop.management(READINESS))).isEqualTo(200);
+    }
+
+    @Test
+    void the_registry_of_the_application_has_the_meters_of_the_node() {
+        send(shop.application("/carts/ada/tea"));
+
+        MeterRegistry meters = shop.context().getBean(MeterRegistry.class);
+        eventually(() -> meters.find("muster.ask").tag("type", "Cart").counter() != null);
+    }
+
+    @Test
+    void an_application_without_a_tracer_is_not_traced() {
+        assertThat(shop.context().getBeanNamesForType(MusterTracing.class)).isEmpty();
     }
 
     @Test

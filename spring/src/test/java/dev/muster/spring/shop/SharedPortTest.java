@@ -6,9 +6,13 @@ import static dev.muster.spring.shop.RunningShop.send;
 import static dev.muster.spring.shop.RunningShop.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.Member;
 import dev.muster.runtime.Node;
+import java.io.IOException;
 import java.io.InputStream;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.cluster.Cluster;
@@ -20,6 +24,8 @@ import org.springframework.boot.availability.LivenessState;
 
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SharedPortTest {
+    private static final String TOKEN = "a-token-for-the-tests-of-the-shop";
+
     @TempDir
     private Path data;
 
@@ -42,37 +48,63 @@ class SharedPortTest {
     }
 
     @Test
-    void pages_hide_nothing_of_the_application_and_at_the_end_streams_go_first_then_requests_then_the_node()
-            throws Exception {
-        try (RunningShop shop = RunningShop.start(
-                data,
-                "management.muster.pages.enabled=true",
-                "server.servlet.context-path=/shop",
-                "spring.lifecycle.timeout-per-shutdown-phase=1h")) {
+    void pages_hide_nothing_of_the_application_and_end_before_its_requests_and_its_node() throws IOException {
+        try (RunningShop shop = withPages()) {
             assertThat(send(shop.application("/shop/metrics")).body()).contains("muster_lease_seconds");
             assertThat(send(shop.application("/shop/decisions")).body()).isEqualTo("the shop's own decisions");
             assertThat(send(shop.application("/shop/console/own.txt")).body()).contains("the shop's own file");
-            Node node = shop.node();
-            Till till = shop.context().getBean(Till.class);
-            InputStream stream = CLIENT.send(
-                            shop.application("/shop/muster/sales").build(), HttpResponse.BodyHandlers.ofInputStream())
-                    .body();
-            assertThat(stream.read()).isNotNegative();
-            CompletableFuture<HttpResponse<String>> slow =
-                    CLIENT.sendAsync(shop.application("/shop/slow").build(), HttpResponse.BodyHandlers.ofString());
-            till.slowHasBegun.join();
 
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(shop::close);
-            try {
-                stream.readAllBytes();
-                assertThat(node.readiness().faults()).isEmpty();
-            } finally {
-                till.slowMayGoOn.complete(null);
-            }
-
-            assertThat(slow.join().body()).isEqualTo("3");
-            closed.join();
-            assertThat(node.system().whenTerminated().isCompleted()).isTrue();
+            endsInOrder(shop, () -> new Thread(shop::close).start());
         }
+    }
+
+    @Test
+    void an_operator_who_drains_the_node_closes_the_application_in_the_same_order() throws IOException {
+        try (RunningShop shop = withPages()) {
+            String member = shop.node().self().node().address();
+            HttpRequest.Builder drain = shop.application("/shop/muster/drain?force=true&member=" + member)
+                    .POST(HttpRequest.BodyPublishers.noBody());
+            assertThat(status(drain)).isEqualTo(401);
+
+            endsInOrder(
+                    shop,
+                    () -> assertThat(status(drain.header("Authorization", "Bearer " + TOKEN)))
+                            .isEqualTo(200));
+        }
+    }
+
+    private RunningShop withPages() throws IOException {
+        return RunningShop.start(
+                data,
+                "management.muster.pages.enabled=true",
+                "muster.web-token-file=" + Files.writeString(data.resolve("token"), TOKEN),
+                "server.servlet.context-path=/shop",
+                "spring.lifecycle.timeout-per-shutdown-phase=1h");
+    }
+
+    /** An open stream ends, a request that has begun still gets its entity's answer, and then the node stops. */
+    private static void endsInOrder(RunningShop shop, Runnable beginOfEnd) throws IOException {
+        Node node = shop.node();
+        Till till = shop.context().getBean(Till.class);
+        InputStream stream = CLIENT.sendAsync(
+                        shop.application("/shop/muster/sales").build(), HttpResponse.BodyHandlers.ofInputStream())
+                .join()
+                .body();
+        assertThat(stream.read()).isNotNegative();
+        CompletableFuture<HttpResponse<String>> slow =
+                CLIENT.sendAsync(shop.application("/shop/slow").build(), HttpResponse.BodyHandlers.ofString());
+        till.slowHasBegun.join();
+
+        try {
+            beginOfEnd.run();
+            stream.readAllBytes();
+            assertThat(node.self().status()).isEqualTo(Member.Status.UP);
+        } finally {
+            till.slowMayGoOn.complete(null);
+        }
+
+        assertThat(slow.join().body()).isEqualTo("3");
+        eventually(() -> !shop.context().isActive());
+        assertThat(node.system().whenTerminated().isCompleted()).isTrue();
     }
 }
