@@ -41,8 +41,11 @@ final class Customer {
         }
     }
 
-    void stop() throws InterruptedException {
+    void stop() {
         isStopped = true;
+    }
+
+    void awaitEnd() throws InterruptedException {
         thread.join();
     }
 }

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,23 +58,22 @@ class ThreeProcessesIT {
         List<Customer> early = customers("early", shops);
         awaitProgress(early);
         killed.process().destroyForcibly().waitFor();
-        awaitProgress(early.subList(early.size() / 3, early.size()));
-        stop(early);
-        for (Customer customer : early) {
-            // A request that failed, or had no answer, may have been stored or not.
-            int acknowledged = customer.acknowledged.get();
-            assertThat(itemsIn(last, customer)).isBetween(acknowledged, acknowledged + customer.failed.get() + 1);
-        }
+        eventually(() -> stopped.log().contains("is removed") && last.log().contains("is removed"));
 
         List<Customer> late = customers("late", List.of(stopped, last));
         awaitProgress(late);
         stopInOrder(stopped);
         awaitProgress(late.subList(late.size() / 2, late.size()));
-        stop(late);
-        for (Customer customer : late) {
-            assertThat(customer.failed).as(customer.cart).hasValue(0);
-            assertThat(itemsIn(last, customer)).isBetween(customer.acknowledged.get(), customer.acknowledged.get() + 1);
+
+        List<Customer> all = Stream.concat(early.stream(), late.stream()).toList();
+        all.forEach(Customer::stop);
+        for (Customer customer : all) {
+            customer.awaitEnd();
+            // A request that failed, or had no answer, may have been stored or not.
+            int acknowledged = customer.acknowledged.get();
+            assertThat(itemsIn(last, customer)).isBetween(acknowledged, acknowledged + customer.failed.get() + 1);
         }
+        assertThat(late).allSatisfy(customer -> assertThat(customer.failed).hasValue(0));
     }
 
     private static void showsTracesAndMetrics(ShopProcess shop) throws Exception {
@@ -83,13 +83,20 @@ class ThreeProcessesIT {
         assertThat(answer.body()).isEqualTo("{\"items\":1,\"cents\":250}");
         assertThat(get(shop.application("/sold")).body()).isEqualTo("1");
         assertThat(get(shop.management("/metrics")).body()).contains("muster_lease_seconds");
-        //OBSERVE
+        eventually(() -> shop.log().contains("'ask Cart.Add' : " + TRACE));
+        assertThat(get(shop.management("/actuator/prometheus")).body()).contains("muster_ask_total{");
     }
 
     /** With the console open, and a request that has begun and ends only after the node could have left. */
     private static void stopInOrder(ShopProcess shop) throws Exception {
         URI cart = shop.application("/carts/slow");
-        //CONSOLE
+        InputStream console = ShopProcess.CLIENT
+                .send(
+                        HttpRequest.newBuilder(shop.management("/console/events"))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofInputStream())
+                .body();
+        assertThat(new String(console.readNBytes(100), UTF_8)).contains("snapshot");
         try (Socket slow = new Socket(cart.getHost(), cart.getPort())) {
             String head = "POST " + cart.getPath() + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                     + "Content-Type: application/json\r\nExpect: 100-continue\r\n"
@@ -120,12 +127,6 @@ class ThreeProcessesIT {
         for (Customer customer : customers) {
             int before = customer.acknowledged.get();
             eventually(() -> customer.acknowledged.get() >= before + 5);
-        }
-    }
-
-    private static void stop(List<Customer> customers) throws InterruptedException {
-        for (Customer customer : customers) {
-            customer.stop();
         }
     }
 
