@@ -1,0 +1,213 @@
+package dev.muster.runtime.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.Request;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.InternalActorRef;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The paths of the console on real nodes. What a browser makes of them is tested with the demo. */
+class ConsoleTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final String TOKEN = "0123456789abcdef";
+    private static final int SHARDS = 6;
+
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final List<Node> nodes = new ArrayList<>();
+
+    @TempDir
+    Path data;
+
+    /** Only answers. */
+    public static final class Door extends Entity<Door> {
+        public record Knock() implements Request<Door, Integer> {}
+
+        Door() {
+            on(Knock.class, knock -> reply(0));
+        }
+    }
+
+    @BeforeEach
+    void writeToken() throws IOException {
+        Files.writeString(data.resolve("token"), TOKEN);
+    }
+
+    @AfterEach
+    void stop() {
+        nodes.forEach(Node::close);
+    }
+
+    @Test
+    void the_page_has_less_than_100_kB_and_needs_nothing_but_its_own_files_by_relative_addresses() throws Exception {
+        URI root = start().webAddress();
+
+        for (URI page : List.of(root.resolve("/console"), root.resolve("/console/"))) {
+            String whole = get(page, "").body();
+            List<String> links = Pattern.compile("(?:src|href)=\"([^\"]*)\"")
+                    .matcher(whole)
+                    .results()
+                    .map(link -> link.group(1))
+                    .toList();
+            assertThat(links).hasSize(6).noneMatch(link -> link.startsWith("/") || link.contains(":"));
+            for (String link : links) {
+                HttpResponse<String> file = get(page.resolve(link), "");
+                assertThat(file.statusCode()).as(link).isEqualTo(200);
+                whole += file.body();
+            }
+
+            assertThat(whole.getBytes(StandardCharsets.UTF_8)).hasSizeLessThan(100_000);
+            assertThat(whole.replace("http://www.w3.org/2000/svg", ""))
+                    .doesNotContain("://", "@import", "url(", "innerHTML", "outerHTML", "insertAdjacentHTML");
+        }
+    }
+
+    @Test
+    @Timeout(300)
+    void user_data_is_told_only_to_who_has_the_token_and_only_while_it_is_the_nodes() throws Exception {
+        Node node = start();
+        var unused = node.presence("secret-topic").join("secret-key", Map.of("secret-name", "secret-value"));
+        node.timeline().record("member", "secret-event");
+        for (int i = 0; i < 1000; i++) {
+            node.entity(Door.class, "secret-id").await(new Door.Knock());
+        }
+        URI console = node.webAddress().resolve("/console/");
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(
+                                get(console.resolve("full/state"), TOKEN).body())
+                        .contains("secret-id", "secret-topic", "secret-key", "secret-event")
+                        .doesNotContain("secret-value"));
+
+        try (Stream<String> open = events(console.resolve("events"), "")) {
+            for (String counts : List.of(
+                    get(console.resolve("state"), "").body(), open.findFirst().orElseThrow())) {
+                assertThat(counts)
+                        .contains(
+                                "\"sessions\":1",
+                                "\"withheld\":1",
+                                "\"id\":null",
+                                node.self().node().address() + " up")
+                        .doesNotContain("secret");
+            }
+        }
+        for (String path : List.of("full/state", "full/events", "full/state?token=" + TOKEN)) {
+            assertThat(get(console.resolve(path), "").statusCode()).isEqualTo(401);
+        }
+        try (Stream<String> full = events(console.resolve("full/events"), TOKEN)) {
+            Iterator<String> events = full.iterator();
+            assertThat(events.next()).contains("secret-topic");
+            Files.writeString(data.resolve("token"), "another-" + TOKEN);
+            events.forEachRemaining(untilTheStreamEnds -> {});
+        }
+    }
+
+    @Test
+    void a_hand_off_is_shown_with_whom_it_waits_for_and_a_node_knows_owners_that_it_never_sent_to() throws Exception {
+        Node first = start();
+        knockInEachShard(first);
+        Node second = start(address(first));
+        awaitOwners(second, List.of(first, second));
+        knockInEachShard(second);
+        InternalActorRef slow = (InternalActorRef) second.system()
+                .classicSystem()
+                .actorSelection("/system/muster-sharding")
+                .resolveOne(PATIENCE)
+                .toCompletableFuture()
+                .join();
+        slow.suspend();
+
+        Node third = start(address(first));
+
+        try {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(state(first)
+                                    .at("/entities/handOffs/0/awaited/0")
+                                    .asText())
+                            .isEqualTo(address(second)));
+        } finally {
+            slow.resume(null);
+        }
+        awaitOwners(third, List.of(first, second, third));
+        await().atMost(PATIENCE)
+                .until(() -> state(first).at("/entities/handOffs").isEmpty());
+    }
+
+    private static void knockInEachShard(Node node) {
+        for (int door = 0; door < 10 * SHARDS; door++) {
+            node.entity(Door.class, "door-" + door).await(new Door.Knock());
+        }
+    }
+
+    private void awaitOwners(Node node, List<Node> owners) {
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            JsonNode shown = state(node).at("/shards/types/0/owners");
+            assertThat(shown.findValuesAsText("address"))
+                    .containsExactlyInAnyOrderElementsOf(
+                            owners.stream().map(ConsoleTest::address).toList());
+            assertThat(shown.findValuesAsText("shards")).containsOnly("" + SHARDS / owners.size());
+        });
+    }
+
+    private static String address(Node node) {
+        return node.self().node().address();
+    }
+
+    private Node start(String... seeds) {
+        Node node = Node.named("shop")
+                .data(data)
+                .seeds(seeds)
+                .shards(SHARDS)
+                .settings(Map.of("muster.web-token-file", data.resolve("token").toString()))
+                .entity(Door.class, Door::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
+                .web(0)
+                .start();
+        nodes.add(0, node);
+        return node;
+    }
+
+    private JsonNode state(Node node) throws Exception {
+        return new ObjectMapper()
+                .readTree(get(node.webAddress().resolve("/console/state"), "").body());
+    }
+
+    private HttpResponse<String> get(URI address, String token) throws Exception {
+        return client.send(request(address, token), HttpResponse.BodyHandlers.ofString());
+    }
+
+    private Stream<String> events(URI address, String token) throws Exception {
+        return client.send(request(address, token), HttpResponse.BodyHandlers.ofLines())
+                .body()
+                .filter(line -> line.startsWith("data:"));
+    }
+
+    private static HttpRequest request(URI address, String token) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(address).timeout(PATIENCE);
+        return (token.isEmpty() ? request : request.header("Authorization", "Bearer " + token)).build();
+    }
+}
