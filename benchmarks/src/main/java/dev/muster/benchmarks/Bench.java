@@ -17,6 +17,7 @@ import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.membership.Standing;
 import dev.muster.benchmarks.memory.Memory;
 import dev.muster.benchmarks.micro.Micro;
+import dev.muster.benchmarks.observation.Observing;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Watch;
 import dev.muster.benchmarks.remote.Remote;
@@ -54,6 +55,7 @@ public final class Bench {
             new Case("hot", "one value that all clients add to: a counter beside an entity", Hot::run),
             new Case("store", "events in SQLite, and recovery", Store::run),
             new Case("delivery", "what it costs that money moves once", Delivery::run),
+            new Case("observation", "what metrics and traces cost an ask", Observing::run),
             new Case("locks", "locks beside those of etcd, and after a holder is killed", Locking::run),
             new Case(
                     "cassandra", "events in Cassandra beside Pekko's plugin, and what the fence costs", Journals::run));

@@ -11,12 +11,16 @@ public final class Purse extends EventSourcedEntity<Purse, Long, Purse.Moved> {
     /** Takes money, and sends it to another purse. */
     public record Send(String purse, long cents) implements Request<Purse, Long> {}
 
+    /** Says how much there is. */
+    public record Count() implements Request<Purse, Long> {}
+
     /** What happened. */
     public record Moved(long cents) {}
 
     /** An empty one. */
     public Purse() {
         super(0L);
+        on(Count.class, count -> reply(state()));
         on(Move.class, move -> persist(new Moved(move.cents())).thenReply(cents -> cents));
         on(
                 Send.class,
