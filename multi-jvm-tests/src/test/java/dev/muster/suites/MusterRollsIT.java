@@ -51,7 +51,10 @@ class MusterRollsIT {
         try (Load load = Load.beginPatiently(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 100);
 
-            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.present()));
+            for (ClusterNode node : cluster.nodes()) {
+                replace(cluster, load, node, Release.present());
+                node.run(member -> EverythingTraced.on(member)); // which the former ones have to pass over
+            }
             cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(FormerMuster.FOLDER))));
 
             cluster.note(load.toString());
