@@ -11,6 +11,7 @@ import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.health.Metric;
+import dev.muster.runtime.join.OwnCertificates;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
@@ -94,6 +95,12 @@ final class NodeMetrics {
                 "Decisions of this node to remove members.",
                 "ground",
                 parts.decisions());
+        OwnCertificates.of(node.system())
+                .expiry()
+                .ifPresent(expiry -> list.add(
+                        "muster_certificate_expiry_seconds",
+                        "When the certificate of this node expires, in seconds since 1970.",
+                        expiry.getEpochSecond()));
     }
 
     /** Of the file and its write-ahead log; Cassandra has metrics of its own. */
