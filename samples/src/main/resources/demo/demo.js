@@ -8,6 +8,7 @@ const me = introduce();
 const tab = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 const node = { name: "", origin: location.origin };
 let known = [location.origin]; // where the page is served, as the last snapshot said
+let consoleOrigin = location.origin;
 let stream = null;
 let announced = "";
 const names = new Map(); // of nodes by address, the dead ones included
@@ -170,6 +171,15 @@ function show(state) {
   showNodes(state);
   showPresent(state.present);
   showTimeline(state);
+  showConsole();
+}
+
+/** The console is that of the node that serves this page, and goes along to another one. */
+function showConsole() {
+  if (consoleOrigin !== node.origin) {
+    consoleOrigin = node.origin;
+    element("console").contentWindow.location.replace(`${node.origin}/console`);
+  }
 }
 
 function served(condition, text) {

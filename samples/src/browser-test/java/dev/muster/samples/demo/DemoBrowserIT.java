@@ -25,6 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The page as people meet it: Debian's chromium, three node processes, and a kill. */
@@ -35,44 +36,18 @@ class DemoBrowserIT {
     private static final long PATIENCE_NANOS = 180_000_000_000L;
 
     private static DemoCluster cluster;
-    private static Playwright playwright;
-    private static Browser browser;
 
-    private final List<String> complaints = new CopyOnWriteArrayList<>();
+    @RegisterExtension
+    static final Chromium CHROMIUM = new Chromium();
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         cluster = new DemoCluster(folder, DemoNetwork.none("the test does not partition"), DemoStore.FILE);
         cluster.startThree();
-        playwright = Playwright.create(
-                new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        browser = playwright
-                .chromium()
-                .launch(new BrowserType.LaunchOptions()
-                        .setExecutablePath(Path.of("/usr/bin/chromium"))
-                        .setArgs(List.of(
-                                "--no-sandbox",
-                                "--disable-gpu",
-                                "--disable-quic",
-                                "--no-first-run",
-                                "--disable-background-networking",
-                                "--disable-component-update",
-                                "--disable-sync")));
-    }
-
-    @AfterEach
-    void leave() {
-        browser.contexts().forEach(BrowserContext::close);
     }
 
     @AfterAll
     static void end() throws InterruptedException {
-        if (browser != null) {
-            browser.close();
-        }
-        if (playwright != null) {
-            playwright.close();
-        }
         for (NodeProcess node : cluster.living()) {
             node.kill();
         }
@@ -101,12 +76,16 @@ class DemoBrowserIT {
             assertThat(page.locator("#visits-foot")).hasText("Lives on " + owner.name(), textWithin(SOON_MILLIS));
             assertThat(page.locator("#nodes li.up")).hasCount(3, within(SOON_MILLIS));
         }
+        Locator console = first.frameLocator("#console").locator("#node");
+        assertThat(console).containsText(owner.up().join().cluster());
         screenshots(second);
 
         owner.kill();
 
         assertThat(first.locator("#served-text")).not().hasText("Served by " + owner.name(), textWithin(SOON_MILLIS));
         assertThat(first.locator("#served[data-state=live]")).hasCount(1, within(SOON_MILLIS));
+        assertThat(console).not().containsText(owner.up().join().cluster());
+        assertThat(first.frameLocator("#console").locator("#connection")).containsText("Live");
         assertThat(second.locator("#nodes li")).hasCount(2, within(FAILOVER_MILLIS));
         assertThat(second.locator("#visits-foot[data-state=settled]")).hasCount(1, within(FAILOVER_MILLIS));
         first.getByText("Add a visit").click();
@@ -115,7 +94,7 @@ class DemoBrowserIT {
             assertThat(page.locator("#clicks")).hasText("2", textWithin(SOON_MILLIS));
             assertThat(page.locator("#present li")).hasCount(2, within(SOON_MILLIS));
         }
-        assertThat(complaints).as("what the browser's console complained about").isEmpty();
+        assertThat(CHROMIUM.complaints()).as("what the browser's console complained about").isEmpty();
     }
 
     @Test
@@ -137,7 +116,7 @@ class DemoBrowserIT {
         page.screenshot(new Page.ScreenshotOptions()
                 .setPath(Path.of("target", "demo-phone.png"))
                 .setFullPage(true));
-        assertThat(complaints).as("what the browser's console complained about").isEmpty();
+        assertThat(CHROMIUM.complaints()).as("what the browser's console complained about").isEmpty();
     }
 
     private static long visits() throws InterruptedException {
@@ -164,19 +143,7 @@ class DemoBrowserIT {
     }
 
     private Page open(NodeProcess node) {
-        BrowserContext context = browser.newContext(
-                new Browser.NewContextOptions().setViewportSize(1200, 860).setColorScheme(ColorScheme.LIGHT));
-        Page page = context.newPage();
-        URI address = node.up().join().page();
-        page.onPageError(complaints::add);
-        page.onConsoleMessage(message -> {
-            // That connections to the killed node break is what we are here for.
-            if (List.of("error", "warning").contains(message.type())
-                    && !message.text().contains("net::ERR_")) {
-                complaints.add(message.text());
-            }
-        });
-        page.navigate(address.toString());
+        Page page = CHROMIUM.open(node.up().join().page());
         assertThat(page.locator("#served-text")).hasText("Served by " + node.name(), textWithin(SOON_MILLIS));
         return page;
     }

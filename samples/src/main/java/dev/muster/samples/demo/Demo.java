@@ -91,6 +91,7 @@ public final class Demo {
     private int keys() throws IOException, InterruptedException {
         OUT.println();
         OUT.println("  open " + cluster.living().get(0).up().join().page());
+        OUT.println("  the token for the console beside it is in " + cluster.tokenFile());
         OUT.println("  keys: k kill -9 the owner of visits, s start a node, p partition, h heal, q quit");
         cluster.living().forEach(partition::watch);
         for (int key = System.in.read(); key != 'q'; key = System.in.read()) {

@@ -5,12 +5,14 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +52,7 @@ final class DemoCluster implements AutoCloseable {
      * @throws IllegalStateException if one does not come up; the message says why
      */
     List<NodeProcess> startThree() throws IOException, InterruptedException {
+        writeToken();
         NodeProcess first = launch(nextName(), List.of());
         awaitUp(first);
         List<String> seed = List.of(first.up().join().cluster());
@@ -100,6 +103,18 @@ final class DemoCluster implements AutoCloseable {
         NodeProcess started = launch(name, seeds);
         awaitUp(started);
         return started;
+    }
+
+    /** The file with the token of all nodes, a new one for each demo. */
+    Path tokenFile() {
+        return folder.resolve("token");
+    }
+
+    /** A temporary file is made so that only its owner reads it. */
+    private void writeToken() throws IOException {
+        Path written = Files.createTempFile(Files.createDirectories(folder), "token", "");
+        Files.writeString(written, UUID.randomUUID() + "\n");
+        Files.move(written, tokenFile(), StandardCopyOption.REPLACE_EXISTING);
     }
 
     /** The network between the nodes. */
@@ -182,6 +197,7 @@ final class DemoCluster implements AutoCloseable {
         Optional<Attachment> place = network.attach(name);
         String port = place.map(at -> Integer.toString(at.port())).orElse("0");
         List<String> flags = new ArrayList<>(store.flags());
+        flags.add("-Dmuster.web-token-file=" + tokenFile());
         place.map(DemoCluster::flags).ifPresent(flags::addAll);
         List<String> ports = List.of("--port", port, "--web", "0");
         List<String> data = List.of("--data", folder.resolve("data").toString());

@@ -1,0 +1,176 @@
+package dev.muster.samples.demo;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.ColorScheme;
+import dev.muster.runtime.Node;
+import dev.muster.samples.Counter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The console of one busy node, through a proxy. All that its users have named looks like HTML. */
+class ConsoleBrowserIT {
+    private static final String TOKEN = "0123456789abcdef-token";
+    private static final String ID = "<img src=x onerror=alert('secret-id')>" + "W".repeat(100);
+    private static final String TOPIC = "</code><script>alert('secret-topic')</script>";
+    private static final String KEY = "<b>secret-key</b> &amp;";
+    private static final String EVENT = "<iframe src=//secret.invalid>\n\ndata: {}";
+
+    @RegisterExtension
+    static final Chromium CHROMIUM = new Chromium();
+
+    private static final ScheduledExecutorService LOAD = Executors.newSingleThreadScheduledExecutor();
+    private static Node node;
+
+    private ReverseProxy proxy;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws IOException {
+        Path token = Files.writeString(folder.resolve("token"), TOKEN);
+        node = Node.named("shop")
+                .data(folder)
+                .settings(Map.of("muster.web-token-file", token.toString()))
+                .entity(Counter.class, Counter::new)
+                .web(0)
+                .start();
+        var unusedSession = node.presence(TOPIC).join(KEY, Map.of());
+        node.timeline().record("member", EVENT);
+        var unusedLoad = LOAD.scheduleWithFixedDelay(
+                () -> node.entity(Counter.class, ID).ask(new Counter.Add(1), Duration.ofMinutes(1)),
+                0,
+                10,
+                TimeUnit.MILLISECONDS);
+    }
+
+    @BeforeEach
+    void openProxy() throws IOException {
+        proxy = new ReverseProxy(node.webAddress());
+    }
+
+    @AfterEach
+    void closeProxy() {
+        proxy.close();
+    }
+
+    @AfterAll
+    static void end() {
+        LOAD.shutdownNow();
+        node.close();
+    }
+
+    @Test
+    void user_data_is_shown_only_with_the_token_and_stays_text() {
+        Page page = CHROMIUM.open(proxy.address("/console"));
+        assertThat(page.locator("#hot")).containsText("id hidden");
+        assertThat(page.locator("#present")).hasText("1 session in 1 topic");
+        assertThat(page.locator("#withheld")).hasText("1 event of the application hidden");
+        assertThat(page.locator("#rates td:last-child")).hasText(Pattern.compile("[\\d.]+ m?s"));
+        assertThat(page.locator("#writes")).hasText(Pattern.compile("^[1-9]"));
+        assertThat(page.content()).doesNotContain("secret");
+
+        unlock(page, TOKEN);
+
+        assertThat(page.locator("#hot code")).hasText(ID);
+        assertThat(page.locator("#topics code")).hasText(new String[] {TOPIC, KEY});
+        assertThat(page.locator("#timeline")).containsText(EVENT);
+        assertThat(page.locator("main :is(img, script, iframe), #topics b")).hasCount(0);
+        page.waitForCondition(() -> proxy.asked().contains("/console/full/events"));
+        assertThat(proxy.asked()).noneMatch(target -> target.contains(TOKEN) || target.contains("?"));
+        assertThat(page.url()).isEqualTo(proxy.address("/console").toString());
+
+        page.getByText("Hide user data").click();
+
+        assertThat(page.content()).doesNotContain("secret");
+        assertThat(page.locator("#hot")).containsText("id hidden");
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    void a_wrong_token_is_told_and_the_counts_go_on() {
+        Page page = CHROMIUM.open(proxy.address("/console/"));
+
+        unlock(page, "schlüssel ☃");
+        assertThat(page.locator("#token-note")).containsText("ASCII");
+        unlock(page, "not-the-token-of-this-node");
+
+        assertThat(page.locator("#token-note")).hasText("The node does not take this token.");
+        assertThat(page.locator("#hot")).containsText("id hidden");
+        assertThat(page.locator("#connection")).containsText("Live");
+    }
+
+    @Test
+    void the_page_says_that_it_has_lost_its_node_and_comes_back_after_a_503() {
+        Page page = CHROMIUM.open(proxy.address("/console"));
+        assertThat(page.locator("#connection")).containsText("Live");
+
+        proxy.be(ReverseProxy.Mode.UNAVAILABLE);
+        assertThat(page.locator("#lost")).containsText("lost its node: the answer was 503. What you see is from");
+        assertThat(page.locator("#lost")).isVisible();
+        proxy.be(ReverseProxy.Mode.PASSING);
+
+        assertThat(page.locator("#lost")).isHidden();
+        assertIsLive(page, "after-503");
+    }
+
+    @Test
+    void behind_a_proxy_that_buffers_the_page_polls() {
+        proxy.be(ReverseProxy.Mode.BUFFERING);
+
+        Page page = CHROMIUM.open(proxy.address("/console"));
+
+        assertThat(page.locator("#connection")).hasText("Live, by polling");
+        assertIsLive(page, "buffered");
+    }
+
+    @Test
+    void the_page_works_at_320_pixels_by_keyboard_alone_and_in_the_dark() {
+        Page page = CHROMIUM.open(node.webAddress().resolve("/console"));
+        page.setViewportSize(320, 640);
+        Object light = page.evaluate("getComputedStyle(document.body).backgroundColor");
+        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
+
+        page.keyboard().press("Tab");
+        assertThat(page.locator("#timeline")).isFocused();
+        page.keyboard().press("Tab");
+        page.keyboard().type(TOKEN + "\n");
+
+        assertThat(page.locator("#hot code")).hasText(ID);
+        assertThat(page.locator("#toggle")).isFocused();
+        assertThat(page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"))
+                .isEqualTo(0);
+        assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor")).isNotEqualTo(light);
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "console-phone.png")).setFullPage(true));
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    private static void unlock(Page page, String token) {
+        page.locator("#token").fill(token);
+        page.locator("#token").press("Enter");
+    }
+
+    private static void assertIsLive(Page page, String topic) {
+        assertThat(page.locator("#present")).hasText("1 session in 1 topic");
+        var session = node.presence(topic).join("ann", Map.of());
+        try {
+            assertThat(page.locator("#present")).hasText("2 sessions in 2 topics");
+        } finally {
+            session.close();
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package dev.muster.samples.demo;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Page;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The consoles of three node processes, of which one is cut off and one is killed. */
+class ConsoleFaultsBrowserIT {
+    @RegisterExtension
+    static final Chromium CHROMIUM = new Chromium();
+
+    private DemoCluster cluster;
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws Exception {
+        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Choice.PROXY), DemoStore.FILE);
+        cluster.startThree();
+    }
+
+    @AfterEach
+    void end() throws InterruptedException {
+        for (NodeProcess node : cluster.living()) {
+            node.kill();
+        }
+        cluster.close();
+    }
+
+    @Test
+    void each_side_says_what_happens_when_a_node_is_cut_off_and_when_one_is_killed() throws Exception {
+        NodeProcess stays = cluster.living().get(0);
+        NodeProcess killed = cluster.living().get(1);
+        NodeProcess cut = cluster.living().get(2);
+        try (ReverseProxy proxy = new ReverseProxy(killed.up().join().page())) {
+            Page atStays = CHROMIUM.open(stays.up().join().page().resolve("/console"));
+            Page atKilled = CHROMIUM.open(proxy.address("/console"));
+            Page atCut = CHROMIUM.open(cut.up().join().page().resolve("/console"));
+            for (Page page : List.of(atStays, atKilled, atCut)) {
+                assertThat(page.locator("#reachable")).hasText("3 of 3");
+                assertThat(page.locator("#members")).containsText("link up · round trip");
+            }
+
+            cluster.network().isolate(cut.name());
+
+            assertThat(atCut.locator("#faults")).containsText("too few members hear this node");
+            assertThat(atCut.locator("#members")).containsText("has no lease");
+            screenshot(atCut, "console-cut-off.png");
+            assertIsGone(cut, atStays);
+            assertThat(atCut.locator("#lost")).containsText("This page has lost its node: it does not answer.");
+            screenshot(atCut, "console-lost.png");
+            Pattern decision = Pattern.compile("downed " + Pattern.quote(address(cut)) + ", as .* of 3 members");
+            atStays.waitForCondition(() -> decision.matcher(decisions(atStays) + decisions(atKilled)).find());
+
+            cluster.network().heal();
+            cluster.startAgainThoseThatEndedByThemselves();
+            assertThat(atStays.locator("#reachable")).hasText("3 of 3");
+            killed.kill();
+
+            assertThat(atKilled.locator("#connection")).hasText("No connection");
+            assertIsGone(killed, atStays);
+            proxy.leadTo(stays.up().join().page());
+            assertThat(atKilled.locator("#node")).containsText(address(stays));
+            assertThat(atKilled.locator("#lost")).isHidden();
+            screenshot(atStays, "console.png");
+        }
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    private static void assertIsGone(NodeProcess node, Page page) {
+        assertThat(page.locator("#timeline")).containsText(address(node) + " removed");
+        assertThat(page.locator("#reachable")).hasText("2 of 2");
+        assertThat(page.locator("#members")).not().containsText(address(node));
+        assertThat(page.locator("#shards")).not().containsText(address(node));
+    }
+
+    private static String decisions(Page page) {
+        return page.locator("#decisions").textContent();
+    }
+
+    private static String address(NodeProcess node) {
+        return node.up().join().cluster();
+    }
+
+    private static void screenshot(Page page, String name) {
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", name)).setFullPage(true));
+    }
+}
