@@ -780,7 +780,6 @@
               <!-- Each POM gets the values, not the names of the properties. -->
               <pomElements>
                 <url>expand</url>
-                <licenses>expand</licenses>
                 <developers>expand</developers>
                 <scm>expand</scm>
               </pomElements>
