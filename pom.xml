@@ -777,12 +777,8 @@
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
             <configuration>
-              <!-- Each POM gets the values, not the names of the properties. -->
-              <pomElements>
-                <url>expand</url>
-                <developers>expand</developers>
-                <scm>expand</scm>
-              </pomElements>
+              <!-- Each POM stands alone, with values in place of properties. -->
+              <flattenMode>ossrh</flattenMode>
             </configuration>
           </plugin>
           <plugin>
@@ -794,7 +790,9 @@
               <deploymentName>Muster ${revision}</deploymentName>
               <excludeArtifacts>
                 <artifact>muster-benchmarks</artifact>
+                <artifact>muster-cassandra-server</artifact>
                 <artifact>muster-deploy</artifact>
+                <artifact>muster-parent</artifact>
                 <artifact>muster-samples</artifact>
               </excludeArtifacts>
             </configuration>
