@@ -100,7 +100,8 @@
             <artifactId>flatten-maven-plugin</artifactId>
             <configuration>
               <pomElements>
-                <dependencyManagement>interpolate</dependencyManagement>
+                <!-- Its own entries only: those of the parent are for building Muster. -->
+                <dependencyManagement>extended_interpolate</dependencyManagement>
               </pomElements>
             </configuration>
           </plugin>
