@@ -11,7 +11,7 @@ import org.springframework.stereotype.Component;
 
 /**
  * Marks an entity or a workflow that the node serves. It is a component of prototype scope: Spring makes a new instance whenever an entity comes into
- * memory, and one at the start, and gives its constructor the beans that it asks for.
+ * memory, and some at the start, and gives its constructor the beans that it asks for.
  *
  * <p>Any other bean of prototype scope whose type is an entity class is served, too.
  */

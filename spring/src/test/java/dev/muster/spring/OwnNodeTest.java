@@ -1,0 +1,28 @@
+package dev.muster.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.crdt.Counters;
+import dev.muster.runtime.Node;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+class OwnNodeTest {
+    @Test
+    void an_application_that_has_a_node_gets_no_second_one() {
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(MusterAutoConfiguration.class))
+                .withBean(Node.class, () -> Node.named("own").start())
+                .run(context -> {
+                    context.getBean(Counters.class).get("clicks").increment();
+
+                    assertThat(context).hasSingleBean(Node.class);
+                    assertThat(context.getBean(Node.class)
+                                    .counters()
+                                    .get("clicks")
+                                    .value())
+                            .isEqualTo(1);
+                });
+    }
+}

@@ -1,0 +1,24 @@
+package dev.muster.spring.shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.Node;
+import dev.muster.spring.test.AutoConfigureTestNode;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.ConfigurableApplicationContext;
+
+@SpringBootTest(properties = {"spring.main.lazy-initialization=true", "muster.initial-nodes=3"})
+@AutoConfigureTestNode
+class WholeApplicationTest {
+    @Test
+    void the_node_starts_alone_and_without_being_asked_for_although_beans_are_lazy(
+            @Autowired ConfigurableApplicationContext context) {
+        assertThat(context.getBeanFactory().containsSingleton("musterNode")).isTrue();
+
+        assertThat(context.getBean(Till.class).add("ada", "tea")).isEqualTo(3);
+        assertThat(context.getBean(Node.class).settings().storage().data().toString())
+                .contains("muster-test-");
+    }
+}
