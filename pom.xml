@@ -179,11 +179,6 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
-        <artifactId>muster-core</artifactId>
-        <version>${revision}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.muster</groupId>
         <artifactId>muster-crdt</artifactId>
         <version>${revision}</version>
       </dependency>

@@ -22,10 +22,18 @@
       <artifactId>muster-cassandra-server</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Not by muster-core: this way to it must be as near as that of other artefacts, which bring both drivers. -->
     <dependency>
       <groupId>dev.muster</groupId>
-      <artifactId>muster-core</artifactId>
+      <artifactId>muster-runtime</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>org.xerial</groupId>
+          <artifactId>sqlite-jdbc</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
+    <!-- Named here, so that it comes also beside an artefact that leaves it out. -->
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>

@@ -17,9 +17,16 @@
   </properties>
 
   <dependencies>
+    <!-- Not by muster-core: this way to it must be as near as that of other artefacts, which bring both drivers. -->
     <dependency>
       <groupId>dev.muster</groupId>
-      <artifactId>muster-core</artifactId>
+      <artifactId>muster-runtime</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.cassandra</groupId>
+          <artifactId>java-driver-core</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.assertj</groupId>
@@ -31,6 +38,7 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Named here, so that it comes also beside an artefact that leaves it out. -->
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
