@@ -55,7 +55,7 @@ spec:
                 -XX:MaxRAMPercentage=60
                 -XX:+UseG1GC
                 -XX:+ExitOnOutOfMemoryError
-                -Ddatastax-java-driver.basic.contact-points.0=cassandra:9042
+                -Ddatastax-java-driver.basic.contact-points=cassandra:9042
                 -Ddatastax-java-driver.basic.load-balancing-policy.local-datacenter=datacenter1
             - name: MUSTER_STORE
               value: cassandra

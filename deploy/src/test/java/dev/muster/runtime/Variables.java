@@ -25,7 +25,7 @@ public final class Variables {
         Config merged = SettingsReader.ofClassPath()
                 .merge(
                         ConfigFactory.parseMap(Map.of("muster.cluster-name", "shop")),
-                        ConfigFactory.parseMap(properties),
+                        Launch.withServerList(ConfigFactory.parseMap(properties)),
                         environment);
         NodeSettings settings = SettingsReader.read(merged, null);
         CassandraSettings.from(merged);

@@ -3,8 +3,10 @@ package dev.muster.runtime;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.formation.SettingsCheck;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.sqlite.ServedFile;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.runtime.join.CommonValues;
@@ -81,7 +83,7 @@ record Launch(
 
     private static Config application() {
         try {
-            return ConfigFactory.defaultOverrides().withFallback(ConfigFactory.defaultApplication());
+            return withServerList(ConfigFactory.defaultOverrides()).withFallback(ConfigFactory.defaultApplication());
         } catch (ConfigException.Parse e) {
             String reason = String.valueOf(e.getMessage());
             boolean isUtf16 = reason.indexOf('\0') >= 0 || reason.contains("control character 0x0");
@@ -92,6 +94,16 @@ record Launch(
                             e)
                     : e;
         }
+    }
+
+    /** A system property is a text, and Cassandra's driver wants a list of servers: commas separate them. */
+    static Config withServerList(Config properties) {
+        String key = DriverSettings.CONTACT_POINTS;
+        return properties.hasPath(key) && properties.getAnyRef(key) instanceof String servers
+                ? properties.withValue(
+                        key,
+                        ConfigValueFactory.fromIterable(List.of(servers.strip().split("\\s*,\\s*", -1))))
+                : properties;
     }
 
     /** What this node says of itself to whoever asks. */

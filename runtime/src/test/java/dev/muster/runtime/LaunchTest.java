@@ -40,6 +40,18 @@ class LaunchTest {
     }
 
     @Test
+    void the_servers_of_cassandra_may_be_one_system_property_or_several() {
+        String key = "datastax-java-driver.basic.contact-points";
+        Map<String, String> one = Map.of(key, "a:1, b:2");
+        Map<String, String> several = Map.of(key + ".0", "a:1", key + ".1", "b:2");
+
+        assertThat(List.of(one, several))
+                .extracting(properties -> Launch.withServerList(ConfigFactory.parseMap(properties))
+                        .getStringList(key))
+                .containsOnly(List.of("a:1", "b:2"));
+    }
+
+    @Test
     void a_strategy_is_the_same_in_capitals() {
         assertThat(launch("muster.downing.strategy", "Keep-Majority").config().getString("muster.downing.strategy"))
                 .isEqualTo("keep-majority");
