@@ -32,6 +32,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
     private static final int MOST_DOUBLINGS = 10;
     private static final Duration BETWEEN_REPORTS = Duration.ofSeconds(10);
+    /** After so many reports at one event, a minute, people want to know. It is not given up: its function may still be at work. */
+    private static final int REPORTS_UNTIL_OVERDUE = 6;
+
+    private static final String TRY_AGAIN = "try again";
 
     /**
      * What is stored.
@@ -112,6 +116,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     private int failures;
     private @Nullable String failure;
     private @Nullable Instant waitingSince;
+    /** The key of the event that was being handled at the last report, and at how many before. */
+    private @Nullable String watched;
+
+    private int reportsAtWatched;
 
     ConsumerShare(Consumers consumers) {
         super(new Progress(EventOffset.START.text(), 1, false));
@@ -138,6 +146,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
             return done();
         });
         on(TellReport.class, tell -> {
+            watch();
             consumers.reported(id(), report());
             return done();
         });
@@ -154,8 +163,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
         consumers.left(id());
     }
 
-    /** Reads from there, with a reader of its own. */
+    /** Reads from there, with a reader of its own. Nothing is being handled. */
     private void open(Progress from) {
+        timers().cancel(TRY_AGAIN);
         attempt = consumers.nextAttempt();
         hasRead = false;
         reader = consumers.reader(id(), from);
@@ -206,6 +216,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
         }
         isHandling = false;
         hasRead = false;
+        watch();
         restless.replyAll(null);
         if (events.failure().isPresent()) {
             failures = events.reached().isPresent() ? 0 : failures;
@@ -229,6 +240,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
             return reject("only a consumer that is paused can be set back");
         }
         Progress start = state().setBack();
+        failures = 0;
+        failure = null;
         open(start);
         return save(start).thenDone();
     }
@@ -248,12 +261,27 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
         consumers.close(id());
         Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(failures, MOST_DOUBLINGS));
         failures++;
-        timers().after("try again", pause.compareTo(LONGEST_PAUSE) < 0 ? pause : LONGEST_PAUSE, new TryAgain());
+        timers().after(TRY_AGAIN, pause.compareTo(LONGEST_PAUSE) < 0 ? pause : LONGEST_PAUSE, new TryAgain());
         consumers.reported(id(), report());
     }
 
+    private void watch() {
+        String event = isHandling && reader != null ? reader.inHand() : null;
+        reportsAtWatched = event != null && event.equals(watched) ? reportsAtWatched + 1 : 0;
+        watched = event;
+        if (reportsAtWatched == REPORTS_UNTIL_OVERDUE) {
+            LOG.warn("The consumer [{}] stands still: [{}]", id(), overdue());
+        }
+    }
+
+    private String overdue() {
+        return "it has been at the event [" + watched + "] for more than a minute: its function blocks or has returned"
+                + " a stage that does not complete, or its database does not answer";
+    }
+
     private Report report() {
-        return new Report(state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(failure));
+        String trouble = reportsAtWatched < REPORTS_UNTIL_OVERDUE ? failure : overdue();
+        return new Report(state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(trouble));
     }
 
     private static String text(Throwable failure) {

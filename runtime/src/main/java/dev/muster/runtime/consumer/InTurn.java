@@ -44,6 +44,7 @@ final class InTurn<V> implements Target<V> {
         if (index == batch.events().size() || batch.isOver().getAsBoolean()) {
             return CompletableFuture.completedFuture(new Outcome(reached, null));
         }
+        batch.begins().accept(batch.events().get(index));
         return CompletableFuture.completedFuture(batch.events().get(index))
                 .thenComposeAsync(
                         event -> Objects.requireNonNull(

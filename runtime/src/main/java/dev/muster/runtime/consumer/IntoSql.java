@@ -95,6 +95,7 @@ final class IntoSql<V> implements Target<V> {
         Connection guarded = guarded(connection);
         int index = 0;
         for (EntityEvent<V> event : batch.events()) {
+            batch.begins().accept(event);
             if (marks.count(batch.part().consumer(), event.persistenceId(), event.sequenceNr())) {
                 try {
                     sql.writer().write(event, guarded);
@@ -111,6 +112,7 @@ final class IntoSql<V> implements Target<V> {
         return CompletableFuture.supplyAsync(
                 () -> used((connection, marks) -> {
                     marks.require();
+                    marks.requireOwn(consumer);
                     marks.forget(consumer);
                     return consumer;
                 }),

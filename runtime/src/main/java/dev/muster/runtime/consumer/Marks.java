@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *   muster_consumer (consumer, share, log_offset)         up to where each share of a consumer has read the log
  *   muster_consumed (consumer, entity, sequence_nr)       the last event of each entity that counts
  * </pre>
+ *
+ * <p>A database may take keys for the same that differ in case, accents or trailing blanks. So the key of each row is compared here again. Of entities
+ * that meet, the first keeps the row, and the others have theirs under a hash.
  */
 final class Marks {
     /** So many characters may be a key in all databases. */
@@ -25,6 +28,8 @@ final class Marks {
             + " entity VARCHAR(250) NOT NULL, sequence_nr BIGINT NOT NULL, PRIMARY KEY (consumer, entity))";
 
     private final Connection connection;
+
+    private record Mark(String entity, long last) {}
 
     /** In a connection that commits only when it is told to. */
     Marks(Connection connection) {
@@ -67,11 +72,15 @@ final class Marks {
     @Nullable
     String offset(Part part) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(
-                "SELECT log_offset FROM muster_consumer WHERE consumer = ? AND share = ?")) {
+                "SELECT consumer, log_offset FROM muster_consumer WHERE consumer = ? AND share = ?")) {
             query.setString(1, part.consumer());
             query.setInt(2, part.share());
             try (ResultSet row = query.executeQuery()) {
-                return row.next() ? row.getString(1) : null;
+                if (!row.next()) {
+                    return null;
+                }
+                requireSame(part.consumer(), row.getString(1));
+                return row.getString(2);
             }
         }
     }
@@ -99,26 +108,55 @@ final class Marks {
     /** Takes note of an event. False if it counts already. */
     boolean count(String consumer, String entity, long sequenceNr) throws SQLException {
         String key = ShortName.of(entity, LONGEST_ENTITY);
-        long last = 0;
-        try (PreparedStatement query = connection.prepareStatement(
-                "SELECT sequence_nr FROM muster_consumed WHERE consumer = ? AND entity = ?")) {
-            query.setString(1, consumer);
-            query.setString(2, key);
-            try (ResultSet row = query.executeQuery()) {
-                last = row.next() ? row.getLong(1) : 0;
-            }
+        Mark mark = mark(consumer, key);
+        if (!mark.entity().equals(key)) {
+            mark = mark(consumer, ShortName.hashed(entity));
         }
-        if (sequenceNr <= last) {
+        if (sequenceNr <= mark.last()) {
             return false;
         }
         update(
-                last == 0
+                mark.last() == 0
                         ? "INSERT INTO muster_consumed (sequence_nr, consumer, entity) VALUES (?, ?, ?)"
                         : "UPDATE muster_consumed SET sequence_nr = ? WHERE consumer = ? AND entity = ?",
                 sequenceNr,
                 consumer,
-                key);
+                mark.entity());
         return true;
+    }
+
+    /** The row that the database finds under a key, which may be that of another entity; a new one if there is none. */
+    private Mark mark(String consumer, String key) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(
+                "SELECT entity, sequence_nr FROM muster_consumed WHERE consumer = ? AND entity = ?")) {
+            query.setString(1, consumer);
+            query.setString(2, key);
+            try (ResultSet row = query.executeQuery()) {
+                return row.next() ? new Mark(row.getString(1), row.getLong(2)) : new Mark(key, 0);
+            }
+        }
+    }
+
+    /** Fails if the rows that the database finds for a consumer are those of another. */
+    void requireOwn(String consumer) throws SQLException {
+        try (PreparedStatement query =
+                connection.prepareStatement("SELECT consumer FROM muster_consumer WHERE consumer = ?")) {
+            query.setString(1, consumer);
+            try (ResultSet row = query.executeQuery()) {
+                while (row.next()) {
+                    requireSame(consumer, row.getString(1));
+                }
+            }
+        } finally {
+            connection.rollback(); // SQLite refuses who has read and then wants to write while others do
+        }
+    }
+
+    private static void requireSame(String consumer, String found) throws SQLException {
+        if (!found.equals(consumer)) {
+            throw new SQLException("it takes [" + consumer + "] and [" + found + "] for the same; give this consumer"
+                    + " a name that differs in more than its case");
+        }
     }
 
     /** Forgets a consumer. */

@@ -34,8 +34,10 @@ final class ShareReader<V> {
     private EventOffset offset;
     private @Nullable SinkQueueWithCancel<List<EntityEvent<V>>> queue;
     private volatile List<EntityEvent<V>> read = List.of();
+    /** The event that the target is at, or was at last. */
+    private volatile @Nullable EntityEvent<V> inHand;
     /** Ends with what is being handled. */
-    private volatile CompletionStage<?> handled = CompletableFuture.completedFuture(null);
+    private volatile CompletionStage<?> handled;
 
     /**
      * Begins where the share has come to, or where the target says.
@@ -48,6 +50,7 @@ final class ShareReader<V> {
         this.target = consumer.target();
         this.part = new Part(consumer.key(), share);
         this.former = former;
+        this.handled = former;
         this.run = from.run();
         this.offset = new EventOffset(from.offset());
     }
@@ -102,9 +105,18 @@ final class ShareReader<V> {
 
     /** Gives the target what was read. */
     CompletionStage<Outcome> handle() {
-        CompletionStage<Outcome> outcome = target.handle(new Batch<>(part, run, offset(), read, closed::isDone));
+        inHand = read.get(0);
+        CompletionStage<Outcome> outcome =
+                target.handle(new Batch<>(part, run, offset(), read, closed::isDone, event -> inHand = event));
         handled = outcome;
         return outcome.thenApply(this::goOn);
+    }
+
+    /** The key of the event that the target is at, or was at last; null before the first. */
+    @Nullable
+    String inHand() {
+        EntityEvent<V> event = inHand;
+        return event == null ? null : event.key();
     }
 
     private synchronized EventOffset offset() {

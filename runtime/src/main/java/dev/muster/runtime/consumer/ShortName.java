@@ -18,11 +18,16 @@ final class ShortName {
         if (bytes.length <= mostBytes) {
             return name;
         }
+        String hash = hashed(name);
+        int kept = (mostBytes - hash.length()) / 4; // of at most 4 bytes each
+        return name.substring(0, Character.isHighSurrogate(name.charAt(kept - 1)) ? kept - 1 : kept) + hash;
+    }
+
+    /** One that no other has, whether or not case counts. */
+    static String hashed(String name) {
         try {
-            String hash = HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-            int kept = (mostBytes - hash.length() - 1) / 4; // of at most 4 bytes each
-            return name.substring(0, Character.isHighSurrogate(name.charAt(kept - 1)) ? kept - 1 : kept) + "#" + hash;
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));
+            return "#" + HexFormat.of().formatHex(hash);
         } catch (NoSuchAlgorithmException missing) {
             throw new AssertionError("every Java platform has SHA-256", missing);
         }

@@ -11,7 +11,11 @@ final class Bill extends DurableEntity<Bill, Long> {
 
     Bill() {
         super(0L);
-        on(Add.class, add -> save(state() + add.cents()).thenDone());
+        on(
+                Add.class,
+                add -> add.cents() < 0
+                        ? reject("a bill only grows")
+                        : save(state() + add.cents()).thenDone());
         on(Get.class, get -> reply(state()));
     }
 }

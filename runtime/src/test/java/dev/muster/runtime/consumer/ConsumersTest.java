@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.CassandraSettings;
 import dev.muster.runtime.Node;
@@ -31,6 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteDataSource;
 
 class ConsumersTest {
@@ -55,6 +60,36 @@ class ConsumersTest {
             add(node, "o1", 5);
 
             awaitBill(node, 95);
+        }
+    }
+
+    @Test
+    void a_message_that_an_entity_refuses_is_logged_and_the_consumer_goes_on() {
+        Queue<String> lines = new ConcurrentLinkedQueue<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        appender.start();
+        Logger log = (Logger) LoggerFactory.getLogger("dev.muster.sharding.entity.MessageRelay");
+        log.setLevel(Level.WARN);
+        log.addAppender(appender);
+        try (Node node = start(bills())) {
+            add(node, "o1", -1);
+            add(node, "o1", 2);
+
+            awaitBill(node, 2);
+            assertThat(lines)
+                    .filteredOn(line -> line.contains("a bill only grows"))
+                    .singleElement()
+                    .asString()
+                    .contains("bills|Order", "the consumer goes on")
+                    .doesNotContain("onRejected");
+        } finally {
+            log.detachAppender(appender);
+            log.setLevel(null);
         }
     }
 

@@ -1,12 +1,15 @@
 package dev.muster.runtime.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.consumer.Target.Outcome;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,12 +24,12 @@ class IntoSqlTest {
     private static final Part PART = new Part("orders|Order", 3);
 
     private final List<String> written = new ArrayList<>();
+    private final SQLiteDataSource database = new SQLiteDataSource();
     private IntoSql<String> one;
     private IntoSql<String> another;
 
     @BeforeEach
     void open(@TempDir Path folder) {
-        SQLiteDataSource database = new SQLiteDataSource();
         database.setUrl("jdbc:sqlite:" + folder.resolve("views.db"));
         Sql<String> sql = Sql.in(database, (event, connection) -> {
             if (event.event().equals("bad")) {
@@ -85,21 +88,64 @@ class IntoSqlTest {
         assertThat(written).containsExactly("a", "a");
     }
 
-    /** Events of one entity, each with its number as its offset. */
+    @Test
+    void entities_whose_ids_the_database_takes_for_the_same_count_each_for_itself() throws SQLException {
+        ignoreCase();
+        EventOffset start = get(one.open(PART, EventOffset.START));
+
+        get(one.handle(batch("Order|Ann", start, 1, "A1", "A2")));
+        get(one.handle(batch("Order|ann", new EventOffset("2"), 1, "a1", "a2", "a3")));
+        get(one.handle(batch("Order|Ann", new EventOffset("3"), 2, "A2", "A3")));
+        get(one.handle(batch("Order|ann", new EventOffset("3"), 3, "a3", "a4")));
+
+        assertThat(written).containsExactly("A1", "A2", "a1", "a2", "a3", "A3", "a4");
+    }
+
+    @Test
+    void a_consumer_whose_name_the_database_takes_for_that_of_another_says_so_and_changes_nothing()
+            throws SQLException {
+        ignoreCase();
+        get(one.handle(batch(get(one.open(PART, EventOffset.START)), 1, "a")));
+        Part other = new Part("Orders|Order", PART.share());
+
+        assertThatThrownBy(() -> get(another.open(other, EventOffset.START)))
+                .hasMessageContaining("takes [Orders|Order] and [orders|Order] for the same");
+        assertThatThrownBy(() -> get(another.forget(other.consumer()))).hasMessageContaining("for the same");
+
+        assertThat(get(one.open(PART, EventOffset.START))).isEqualTo(new EventOffset("1"));
+    }
+
+    /** Makes the tables as MySQL and SQL Server do unless they are told otherwise. */
+    private void ignoreCase() throws SQLException {
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE muster_consumer (consumer TEXT COLLATE NOCASE, share INTEGER,"
+                    + " log_offset TEXT, PRIMARY KEY (consumer, share))");
+            statement.execute("CREATE TABLE muster_consumed (consumer TEXT COLLATE NOCASE, entity TEXT COLLATE NOCASE,"
+                    + " sequence_nr BIGINT, PRIMARY KEY (consumer, entity))");
+        }
+    }
+
     private static Batch<String> batch(EventOffset from, long firstNr, String... events) {
+        return batch("Order|17", from, firstNr, events);
+    }
+
+    /** Events of one entity, each with its number as its offset. */
+    private static Batch<String> batch(String entity, EventOffset from, long firstNr, String... events) {
         return new Batch<>(
                 PART,
                 1,
                 from,
                 LongStream.range(0, events.length)
                         .mapToObj(index -> new EntityEvent<>(
-                                "Order|17",
+                                entity,
                                 firstNr + index,
                                 Instant.EPOCH,
                                 new EventOffset(Long.toString(firstNr + index)),
                                 events[(int) index]))
                         .toList(),
-                () -> false);
+                () -> false,
+                event -> {});
     }
 
     private static <T> T get(CompletionStage<T> stage) {
