@@ -48,7 +48,7 @@ public final class LedgerKeeper {
     private final Retention retention;
     private final long seed;
     private @Nullable Ledger ledger;
-    /** What has a key, and is at work: a {@link Keyed}, {@link Sent}, {@link Reminder} or {@link Outgoing}. */
+    /** What has a key, and is at work: a {@link Keyed}, {@link Sent}, {@link Reminder}, {@link Postponed} or {@link Outgoing}. */
     private @Nullable Object inHand;
 
     /** What is being written. */
@@ -57,6 +57,8 @@ public final class LedgerKeeper {
     private record Keyed(RequestKey key, Class<?> request) {}
 
     private record Sent(SendKey key, Class<?> request) {}
+
+    private record Postponed(Reminder later) {}
 
     /** The code that makes an answer failed, so nothing may be written. */
     public static final class AnswerFailed extends RuntimeException {
@@ -141,6 +143,11 @@ public final class LedgerKeeper {
         inHand = due;
     }
 
+    /** Takes in hand that a reminder is to come later. */
+    void postpones(Reminder due, long untilMillis) {
+        inHand = new Postponed(new Reminder(due.name(), untilMillis, due.request(), due.rule(), due.trace()));
+    }
+
     /** Takes the answer to a message in hand. */
     public void takes(Outgoing answered) {
         inHand = answered;
@@ -181,6 +188,8 @@ public final class LedgerKeeper {
             wanted.add(new Incoming(sent.key().origin(), sent.key().number(), answer));
         } else if (inHand instanceof Reminder due) {
             wanted.add(next(due, now));
+        } else if (inHand instanceof Postponed postponed) {
+            wanted.add(postponed.later());
         } else if (inHand instanceof Outgoing message) {
             wanted.add(new Settled(message.number()));
         }
@@ -258,11 +267,15 @@ public final class LedgerKeeper {
         return wakeMillis;
     }
 
-    /** The same for what is stored. */
-    public long nextWakeMillis(long nowMillis) {
+    /**
+     * The same for what is stored.
+     *
+     * @param triedMillis reminders that were due then have been tried, and do not count
+     */
+    long nextWakeMillis(long nowMillis, long triedMillis) {
         Reminders reminders = reminders();
         Outbox outbox = outbox();
-        long wakeMillis = reminders == null ? Agenda.NEVER : reminders.nextMillis();
+        long wakeMillis = reminders == null ? Agenda.NEVER : reminders.nextMillisAfter(triedMillis);
         if (outbox == null || outbox.size() == 0) {
             return wakeMillis;
         }

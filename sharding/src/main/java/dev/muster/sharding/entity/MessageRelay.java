@@ -9,6 +9,7 @@ import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.EntityName;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.entity.EntityInstance.EntityFailure;
 import dev.muster.sharding.ledger.Inbox;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
@@ -33,6 +34,10 @@ final class MessageRelay {
     private static final Duration SETTLES_AFTER = Duration.ofSeconds(1);
     /** How long a reminder waits that this release cannot read. */
     private static final Duration UNREADABLE_PAUSE = Duration.ofMinutes(1);
+    /** How long one waits whose handler has thrown. */
+    private static final Duration FAILED_PAUSE = Duration.ofSeconds(30);
+    /** The type of the entities that send for consumers. */
+    private static final String FORWARDER = "muster-forwarder";
     /** After so many failures in a row people want to know. */
     private static final int FAILURES_TO_LOG = 8;
 
@@ -69,6 +74,9 @@ final class MessageRelay {
 
     /** Time has passed. */
     record Look(MessageRelay by) {}
+
+    /** The handler of a reminder has thrown, which was the end of the instance that says so. */
+    private record Thrown(Reminder by, long againMillis) {}
 
     MessageRelay(EntityInstance instance, Activation activation, Hosting hosting) {
         this.instance = instance;
@@ -108,6 +116,8 @@ final class MessageRelay {
             takes(reaction);
         } else if (next instanceof Assurance assurance) {
             takes(assurance);
+        } else if (next instanceof Thrown thrown) {
+            postpone(thrown);
         } else if (next instanceof Look look && looks(look) && !instance.settles()) {
             send();
         }
@@ -121,41 +131,60 @@ final class MessageRelay {
         long atMostMillis = Agenda.NEVER;
         for (Reminder due : reminders == null ? List.<Reminder>of() : reminders.due(nowMillis)) {
             try {
-                remind(due, hosting.protocol().request(due.request()));
+                remind(due, hosting.protocol().request(due.request()), nowMillis);
                 return;
             } catch (NotYet | UnserializableMessage unreadable) {
                 LOG.warn("{} cannot read its reminder [{}] yet: [{}]", self, due.name(), unreadable.getMessage());
                 atMostMillis = nowMillis + UNREADABLE_PAUSE.toMillis();
             }
         }
-        rest(atMostMillis);
+        rest(atMostMillis, nowMillis);
     }
 
-    private void remind(Reminder due, Object request) {
+    private void remind(Reminder due, Object request, long nowMillis) {
         keeper.takes(due);
-        instance.react(
-                due,
-                instance.decide(
-                        request.getClass(),
-                        due.trace(),
-                        () -> instance.behavior().receiveAlone(request)));
+        try {
+            instance.react(
+                    due,
+                    instance.decide(
+                            request.getClass(),
+                            due.trace(),
+                            () -> instance.behavior().receiveAlone(request)));
+        } catch (EntityFailure failure) {
+            Thrown thrown = new Thrown(due, System.currentTimeMillis() + FAILED_PAUSE.toMillis());
+            activation.tell(thrown);
+            activation.later(FAILED_PAUSE.dividedBy(2), thrown); // an entity that is down after failures drops it
+            throw failure;
+        }
         if (activation.isWriting()) {
             activation.wake(); // for the next one, in turn with others
         } else {
-            rest(System.currentTimeMillis() + EntityInstance.LONG_PAUSE.toMillis());
+            rest(nowMillis + EntityInstance.LONG_PAUSE.toMillis(), nowMillis);
+        }
+    }
+
+    /** Stores a later time for a reminder, so that those behind it have their turn, wherever the entity is by then. */
+    private void postpone(Thrown thrown) {
+        Reminders reminders = keeper.reminders();
+        if (reminders != null && reminders.has(thrown.by())) {
+            keeper.postpones(thrown.by(), thrown.againMillis());
+            instance.react(thrown, instance.behavior().remember());
+            if (activation.isWriting()) {
+                activation.wake();
+            }
         }
     }
 
     /** The entity leaves memory: if the agenda would have it come for what is done, it says when there will be something. */
     void rests() {
         if (listedMillis != Agenda.NEVER) {
-            rest(Agenda.NEVER);
+            rest(Agenda.NEVER, Long.MIN_VALUE);
         }
     }
 
-    /** Nothing is left to do now: says when there will be. */
-    private void rest(long atMostMillis) {
-        listedMillis = Math.min(atMostMillis, keeper.nextWakeMillis(System.currentTimeMillis()));
+    /** Nothing is left to do now: says when there will be. Reminders that were due at {@code triedMillis} wait until {@code atMostMillis}. */
+    private void rest(long atMostMillis, long triedMillis) {
+        listedMillis = Math.min(atMostMillis, keeper.nextWakeMillis(System.currentTimeMillis(), triedMillis));
         activation.next(listedMillis);
     }
 
@@ -290,11 +319,14 @@ final class MessageRelay {
     private void rejected(Outbox outbox, Reaction reaction, Outgoing message, String reason) {
         if (!reacts(reaction, message, sent -> instance.behavior().receiveRejection(message.tag(), sent, reason))) {
             LOG.warn(
-                    "{} has refused [{}] of {}: [{}]; say by onRejected(...) what is to happen then",
+                    "{} has refused [{}] of {}: [{}]; {}",
                     message.to(),
                     message.message().name(),
                     self,
-                    reason);
+                    reason,
+                    self.type().equals(FORWARDER)
+                            ? "the consumer goes on without it"
+                            : "say by onRejected(...) what is to happen then");
             outbox.answered(message);
         }
     }

@@ -52,6 +52,20 @@ public final class Reminders {
         return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().dueMillis();
     }
 
+    /** When the next is due of those that are not yet; {@link Long#MAX_VALUE} if there is none. */
+    public long nextMillisAfter(long nowMillis) {
+        return byTime.stream()
+                .mapToLong(Reminder::dueMillis)
+                .filter(dueMillis -> dueMillis > nowMillis)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /** Whether it is still there, and has not been replaced. */
+    public boolean has(Reminder reminder) {
+        return reminder.equals(byName.get(reminder.name()));
+    }
+
     /** All there are, the next first. */
     public Collection<Reminder> all() {
         return List.copyOf(byTime);
