@@ -2,20 +2,23 @@ package dev.muster.sharding.ledger;
 
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.codec.RequestKey;
-import java.util.Iterator;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers that one entity has given to requests with a key. They are forgotten in the order in which they were given. As a forgotten key would look
+ * The answers that one entity has given to requests with a key. The oldest are forgotten first. As a forgotten key would look
  * new, it keeps the latest first try of those: a key that was tried first at that time or before, and is not there, may have been forgotten.
  *
  * <p>Not thread safe: a {@link Ledger} owns it.
  */
 @Pure
 public final class Answers {
+    /** So many keys from clocks that are ahead may be passed over when the oldest are forgotten. */
+    private static final int MOST_AHEAD = 100;
+
     private final Retention retention;
     private final Map<String, Answered> answers = new LinkedHashMap<>();
     private long bytes;
@@ -50,13 +53,35 @@ public final class Answers {
         Answered before = answers.remove(answered.key().text());
         bytes += answered.size() - (before == null ? 0 : before.size());
         answers.put(answered.key().text(), answered);
-        Iterator<Answered> oldest = answers.values().iterator();
         long keptFromMillis = answered.atMillis() - retention.longest().toMillis();
-        for (Answered next = oldest.next(); isTooMuch() || next.atMillis() < keptFromMillis; next = oldest.next()) {
-            oldest.remove();
-            bytes -= next.size();
-            forgottenBeforeMillis = Math.max(forgottenBeforeMillis, next.key().firstTriedMillis() + 1);
+        while (oldest().atMillis() < keptFromMillis) {
+            forget(oldest());
         }
+        while (isTooMuch()) {
+            forget(leastNeeded());
+        }
+    }
+
+    private Answered oldest() {
+        return answers.values().iterator().next();
+    }
+
+    /** To forget a key from a clock that is ahead makes all new keys of others look forgotten until they have caught up, so it stays longer. */
+    private Answered leastNeeded() {
+        Answered oldest = oldest();
+        if (oldest.key().firstTriedMillis() <= oldest.atMillis()) {
+            return oldest;
+        }
+        return answers.values().stream()
+                .limit(Math.min(MOST_AHEAD, answers.size() / 2))
+                .min(Comparator.comparingLong(answer -> answer.key().firstTriedMillis()))
+                .orElse(oldest);
+    }
+
+    private void forget(Answered answered) {
+        answers.remove(answered.key().text());
+        bytes -= answered.size();
+        forgottenBefore(answered.key().firstTriedMillis() + 1);
     }
 
     private boolean isTooMuch() {

@@ -13,9 +13,11 @@ import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Settled;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class LedgerTest {
@@ -43,6 +45,37 @@ class LedgerTest {
         assertThat(ledger.find(new RequestKey("b", 0))).isEqualTo(answered("b", 2_000, 1));
         assertThat(ledger.mayHaveForgotten(new RequestKey("a", 995))).isTrue();
         assertThat(ledger.mayHaveForgotten(new RequestKey("new", 996))).isFalse();
+    }
+
+    @Test
+    void a_key_from_a_clock_that_is_ahead_does_not_make_new_keys_of_others_look_forgotten() {
+        Ledger ledger = new Ledger(Retention.DEFAULT.withEachState(), 1);
+        for (long now = 10; now < 50_000; now += 10) {
+            assertThat(ledger.mayHaveForgotten(new RequestKey("k" + now, now - 5)))
+                    .as("at %d ms", now)
+                    .isFalse();
+            RequestKey key = new RequestKey("k" + now, now % 500 == 0 ? now + 30_000 : now - 5);
+            ledger.add(LedgerPart.of(new Answered(key, "Add", now, Answer.success(Cbor.NONE))));
+        }
+
+        assertThat(ledger.size()).isEqualTo(200);
+    }
+
+    @Test
+    void whatever_the_clocks_say_a_key_that_was_answered_never_looks_new_and_the_latest_answers_are_there() {
+        Random random = new Random(1);
+        Ledger ledger = new Ledger(new Retention(HOUR, 20), 1);
+        List<RequestKey> keys = new ArrayList<>();
+        for (long now = 0; now < 500_000; now += 1000) {
+            RequestKey key = new RequestKey("k" + now, now + random.nextInt(-60_000, 60_000));
+            keys.add(key);
+
+            ledger.add(LedgerPart.of(new Answered(key, "Add", now, Answer.success(Cbor.NONE))));
+
+            assertThat(keys).allMatch(known -> ledger.find(known) != null || ledger.mayHaveForgotten(known));
+            assertThat(keys.subList(Math.max(0, keys.size() - 10), keys.size()))
+                    .allMatch(latest -> ledger.find(latest) != null);
+        }
     }
 
     @Test
