@@ -33,7 +33,7 @@ public final class ProtocolTable {
     }
 
     /**
-     * The table of these entity types. Makes one instance of each.
+     * The table of these entity types. Makes an instance of each.
      *
      * @throws IllegalArgumentException when a request has no handler, a name is taken twice, or a type cannot be serialized;
      *     the message says what to change
@@ -42,7 +42,7 @@ public final class ProtocolTable {
         Map<String, TypeProtocol> byName = new LinkedHashMap<>();
         for (EntityType<?> type : types) {
             EntityBehavior probe = probe(type);
-            TypeProtocol protocol = new TypeProtocol(type.type(), probe.handled(), probe.upcasts());
+            TypeProtocol protocol = new TypeProtocol(type.type(), probe.handled(), probe.upcasts(), steps(type));
             if (byName.putIfAbsent(protocol.name(), protocol) != null) {
                 throw new IllegalArgumentException(
                         "two entity types have the name " + protocol.name() + "; give one of them another with @Wire");
@@ -133,6 +133,12 @@ public final class ProtocolTable {
             throw new IllegalArgumentException("no entity type has the name [" + name + "]");
         }
         return protocol;
+    }
+
+    private static List<String> steps(EntityType<?> type) {
+        return Workflow.class.isAssignableFrom(type.type())
+                ? ((Workflow<?, ?>) type.factory().get()).stepNames()
+                : List.of();
     }
 
     private static EntityBehavior probe(EntityType<?> type) {

@@ -3,6 +3,7 @@ package dev.muster.sharding;
 import dev.muster.sharding.entity.Addressee;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -101,7 +102,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Has a workflow take the step that it is at as done; if it undoes it, as undone.
      *
-     * @param step its name; refused if the workflow is not there
+     * @param step its name; refused if the workflow is not there, or if the step's message or call is under way and the workflow is not stuck
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> skip(String step) {
         return new Skip<>(step);
@@ -202,6 +203,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     protected final P plan() {
         return runner.plan();
+    }
+
+    /** The names of its steps, in their order. */
+    final List<String> stepNames() {
+        return List.copyOf(steps.keySet());
     }
 
     /** Calls again who was called when the workflow left memory. */

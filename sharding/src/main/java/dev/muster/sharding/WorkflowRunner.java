@@ -175,6 +175,10 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         if (at.step().isEmpty() || !at.step().equals(step)) {
             return workflow.reject(name() + " is not at the step [" + step + "]: " + status());
         }
+        if (!new Saga(rules(), at).maySkip() && status().phase() != WorkflowStatus.Phase.STUCK) {
+            return workflow.reject(name() + " waits for the answer to the step [" + step
+                    + "], which may still be a refusal; ask again when it has come or the workflow is stuck");
+        }
         LOG.info("{} skips the step [{}]", name(), step);
         return goOn(run(), plan(), saga -> saga.worked(at.turn(), millis())).thenReply(this::statusOf);
     }
@@ -253,6 +257,9 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
 
     @Override
     public Effect<Void> rejected(String turn, String reason) {
+        if (Integer.parseInt(turn) != run().progress().turn()) {
+            LOG.warn("{} has skipped a step whose request was then refused: [{}]", name(), reason);
+        }
         return advance(saga -> saga.refused(Integer.parseInt(turn), reason, millis()));
     }
 

@@ -153,6 +153,37 @@ class WorkflowTest {
     }
 
     @Test
+    void a_step_whose_message_is_under_way_cannot_be_skipped() {
+        transfer.ask(Transfer.start(PLAN));
+
+        assertThat(transfer.ask(Transfer.skip("withdraw")).rejection().orElse(""))
+                .contains("waits for the answer to the step [withdraw]");
+        last(transfer).fail(new RequestRejected("ann has too little"));
+
+        assertThat(where(transfer)).isEqualTo("UNDONE ");
+        assertThat(transfer.sent()).hasSize(1);
+    }
+
+    @Test
+    void a_call_can_be_skipped_between_its_attempts_but_not_during_one() {
+        startAndApprove();
+        assertThat(purchase.ask(Purchase.skip("order")).rejection()).isPresent();
+
+        world.last().completeExceptionally(new IllegalStateException("busy"));
+
+        assertThat(purchase.ask(Purchase.skip("order")).reply().step()).isEqualTo("second thoughts");
+    }
+
+    @Test
+    void a_step_that_this_release_does_not_have_can_be_skipped_whatever_is_under_way() {
+        start(5);
+        world.removed.add("pay");
+        purchase.restart();
+
+        assertThat(purchase.ask(Purchase.skip("pay")).reply().step()).isEqualTo("approval");
+    }
+
+    @Test
     void a_person_can_have_it_undone_but_first_the_present_step_is_settled() {
         transfer.ask(Transfer.start(PLAN));
 

@@ -38,6 +38,7 @@ public final class TypeProtocol {
     private final boolean isDurable;
     private final boolean isEventSourced;
     private final @Nullable StateForm stateForm;
+    private final List<String> steps;
 
     /**
      * Checks and describes an entity type.
@@ -48,6 +49,12 @@ public final class TypeProtocol {
      *     version that may be stored cannot be read
      */
     public TypeProtocol(Class<?> entity, Set<Class<?>> handled, Upcasts upcasts) {
+        this(entity, handled, upcasts, List.of());
+    }
+
+    /** The same for a workflow with these steps. */
+    public TypeProtocol(Class<?> entity, Set<Class<?>> handled, Upcasts upcasts, List<String> steps) {
+        this.steps = List.copyOf(steps);
         this.name = WireNames.of(entity);
         this.events = new StoredForms(name, "event");
         this.states = new StoredForms(name, "state");
@@ -98,6 +105,11 @@ public final class TypeProtocol {
     /** The entity type's name. */
     public String name() {
         return name;
+    }
+
+    /** The names of its steps, if it is a workflow. They are in no entry: members with other steps understand each other. */
+    public List<String> steps() {
+        return steps;
     }
 
     /** One line per type, sorted. */

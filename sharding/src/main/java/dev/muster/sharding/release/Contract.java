@@ -25,9 +25,10 @@ import java.util.function.Predicate;
  * all members are of that release; then the contract is {@linkplain #settledBy settled} anew.
  *
  * @param types by the name of the entity type
+ * @param steps by the name of the workflow; only for a warning, so a release that does not know them may drop them
  */
 @Pure
-public record Contract(SortedMap<String, Terms> types) {
+public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNames> steps) {
     /** Of a store that says nothing yet. */
     public static final Contract NONE = new Contract(Collections.emptySortedMap());
 
@@ -36,6 +37,12 @@ public record Contract(SortedMap<String, Terms> types) {
 
     public Contract {
         types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
+        steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
+    }
+
+    /** One that knows no steps. */
+    public Contract(SortedMap<String, Terms> types) {
+        this(types, Collections.emptySortedMap());
     }
 
     /**
@@ -95,6 +102,21 @@ public record Contract(SortedMap<String, Terms> types) {
         return losses;
     }
 
+    /** Which steps stored workflows of these types may be at, or have to undo, though they are gone; a sentence for each type. */
+    List<String> missingSteps(Collection<TypeProtocol> protocols) {
+        List<String> sentences = new ArrayList<>();
+        for (TypeProtocol protocol : protocols) {
+            List<String> missing =
+                    steps.getOrDefault(protocol.name(), StepNames.NONE).missingIn(protocol.steps());
+            if (!missing.isEmpty()) {
+                sentences.add(protocol.name() + ": this release does not have the steps " + missing
+                        + " of the one before; workflows that are at one of them, or have to undo it, are stuck until"
+                        + " a release has it again or a person skips it");
+            }
+        }
+        return sentences;
+    }
+
     private static List<String> lost(List<String> lines, TypeProtocol protocol, Predicate<String> isDeliberate) {
         Forms writer = Forms.parse(lines).get(protocol.name());
         return writer == null
@@ -138,6 +160,7 @@ public record Contract(SortedMap<String, Terms> types) {
 
     /** The same once these types are served, by members that may not be the only ones. */
     public Contract joinedBy(Collection<TypeProtocol> protocols) {
+        SortedMap<String, StepNames> nextSteps = new TreeMap<>(steps);
         SortedMap<String, Terms> next = new TreeMap<>(types);
         for (TypeProtocol protocol : stored(protocols)) {
             List<String> lines = protocol.forms().lines();
@@ -145,8 +168,12 @@ public record Contract(SortedMap<String, Terms> types) {
                     protocol.name(),
                     new Terms(lines, List.of(), false),
                     (terms, own) -> terms.present().equals(lines) ? terms : terms.contested());
+            StepNames before = steps.getOrDefault(protocol.name(), StepNames.NONE);
+            if (!protocol.steps().isEmpty()) {
+                nextSteps.put(protocol.name(), before.joinedBy(protocol.steps()));
+            }
         }
-        return new Contract(next);
+        return new Contract(next, nextSteps);
     }
 
     /** The same once all members serve these types in the same form. */
@@ -158,7 +185,7 @@ public record Contract(SortedMap<String, Terms> types) {
                     protocol.name(),
                     (name, terms) -> terms == null ? new Terms(lines, List.of(), false) : terms.replacedBy(lines));
         }
-        return new Contract(next);
+        return new Contract(next, steps);
     }
 
     private static List<TypeProtocol> stored(Collection<TypeProtocol> protocols) {
@@ -174,7 +201,7 @@ public record Contract(SortedMap<String, Terms> types) {
                         Optional.ofNullable(Forms.parse(terms.present()).get(typeName)));
     }
 
-    /** As lines of text: what is present begins with {@code =}, what the n-th former release has stored with n and a blank. */
+    /** As lines of text: what is present begins with {@code =}, what the n-th former release has stored with n and a blank, steps with {@code >}. */
     public List<String> toText() {
         List<String> text = new ArrayList<>();
         for (Map.Entry<String, Terms> type : types.entrySet()) {
@@ -188,6 +215,7 @@ public record Contract(SortedMap<String, Terms> types) {
                 text.add("? " + type.getKey());
             }
         }
+        steps.forEach((name, names) -> text.add("> " + name + " " + names.toText()));
         return text;
     }
 
@@ -196,6 +224,7 @@ public record Contract(SortedMap<String, Terms> types) {
         SortedMap<String, List<String>> present = new TreeMap<>();
         SortedMap<String, SortedMap<Integer, List<String>>> former = new TreeMap<>();
         Set<String> contested = new HashSet<>();
+        SortedMap<String, StepNames> steps = new TreeMap<>();
         for (String line : text) {
             int blank = line.indexOf(' ');
             String mark = line.substring(0, Math.max(0, blank));
@@ -205,6 +234,8 @@ public record Contract(SortedMap<String, Terms> types) {
                 present.computeIfAbsent(owner, name -> new ArrayList<>()).add(rest);
             } else if (mark.equals("?")) {
                 contested.add(owner);
+            } else if (mark.equals(">")) {
+                steps.put(owner, StepNames.ofText(rest.substring(owner.length() + 1)));
             } else if (mark.matches("\\d{1,9}")) {
                 former.computeIfAbsent(owner, name -> new TreeMap<>())
                         .computeIfAbsent(Integer.parseInt(mark), number -> new ArrayList<>())
@@ -219,6 +250,6 @@ public record Contract(SortedMap<String, Terms> types) {
                         new ArrayList<>(former.getOrDefault(name, Collections.emptySortedMap())
                                 .values()),
                         contested.contains(name))));
-        return new Contract(types);
+        return new Contract(types, steps);
     }
 }

@@ -32,6 +32,8 @@ public final class Releases {
     private final Function<String, Rollout> rollouts;
     private final ContractStore store;
     private final Executor later;
+    /** As it was read or written last. */
+    private volatile Contract known = Contract.NONE;
 
     /** This node's release cannot serve what is stored. */
     public static final class UnreadableStore extends IllegalStateException {
@@ -89,6 +91,7 @@ public final class Releases {
                 RolloutCheck.waiting(reader, type).forEach(LOG::warn);
             }
         }
+        known.missingSteps(types()).forEach(LOG::warn);
         system.systemActorOf(ReleaseActor.props(this, protocolHash, isHeld), "muster-release");
     }
 
@@ -147,6 +150,7 @@ public final class Releases {
     }
 
     private void apply(Contract contract) {
+        known = contract;
         for (TypeProtocol type : types()) {
             Forms reader = contract.readerOf(type.name())
                     .filter(forms -> !forms.lines().equals(type.forms().lines()))

@@ -237,6 +237,14 @@ public final class Saga {
         }
     }
 
+    /**
+     * Whether a person may take the present step as done. Not while its answer is on its way in good order: that may be a refusal, which would come
+     * after the next steps.
+     */
+    public boolean maySkip() {
+        return isStuck || (awaited != Awaited.ANSWER && awaited != Awaited.CALL);
+    }
+
     /** Tries again now. */
     public void retry() {
         begin();
