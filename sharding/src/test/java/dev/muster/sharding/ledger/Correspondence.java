@@ -7,9 +7,11 @@ import dev.muster.sharding.codec.EntityName;
 import dev.muster.sharding.codec.SendKey;
 import dev.muster.sharding.codec.SettledKey;
 import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.ledger.Business.Letter;
 import dev.muster.sharding.ledger.LedgerEntry.ForgottenTo;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
+import dev.muster.sharding.ledger.LedgerEntry.Settled;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * are restored from what is stored. All by one seed.
  */
 final class Correspondence {
-    private static final int ENTITIES = 4;
+    static final int ENTITIES = 4;
     private static final int STEPS = 150;
     /** So few senders are remembered that there is much to forget. */
     private static final int MOST_SENDERS = 1;
@@ -50,6 +52,10 @@ final class Correspondence {
 
     private final Random random;
     private final Fault fault;
+    private final Business business;
+    /** What each message that was sent says; its tag is its place here. */
+    private final List<Object> sent = new ArrayList<>();
+
     private final List<Entity> entities = new ArrayList<>();
     /** What is on its way. */
     private final List<Runnable> network = new ArrayList<>();
@@ -57,14 +63,18 @@ final class Correspondence {
     private final List<Runnable> timers = new ArrayList<>();
 
     private long nowNanos;
-    private int sent;
     private boolean isCalm;
 
     Correspondence(long seed, Fault fault) {
+        this(seed, fault, new SmallTalk());
+    }
+
+    Correspondence(long seed, Fault fault, Business business) {
+        this.business = business;
         this.random = new Random(seed);
         this.fault = fault;
         for (int index = 0; index < ENTITIES; index++) {
-            entities.add(new Entity(new EntityName("E", "e" + index)));
+            entities.add(new Entity(index));
         }
     }
 
@@ -75,7 +85,7 @@ final class Correspondence {
             nowNanos += random.nextInt(50_000_000);
             Entity entity = entities.get(random.nextInt(ENTITIES));
             switch (random.nextInt(12)) {
-                case 0, 1, 2 -> entity.send(entities.get(random.nextInt(ENTITIES)));
+                case 0, 1, 2 -> entity.send(business.act(entity.number, random), List.of());
                 case 3 -> entity.restart();
                 case 4 -> entity.settle();
                 case 5 -> entity.snapshot();
@@ -93,6 +103,7 @@ final class Correspondence {
         isCalm = true;
         for (int round = 0; round < 100_000; round++) {
             nowNanos += 1_000_000_000;
+            entities.forEach(entity -> entity.send(business.calm(entity.number), List.of()));
             entities.forEach(Entity::relay);
             if (network.isEmpty() && timers.isEmpty() && entities.stream().allMatch(Entity::isDone)) {
                 return judge();
@@ -122,7 +133,7 @@ final class Correspondence {
                 }
             }
         }
-        return all.size() == sent ? null : sent - all.size() + " messages are lost";
+        return all.size() == sent.size() ? business.judge() : sent.size() - all.size() + " messages are lost";
     }
 
     private void fire() {
@@ -147,6 +158,7 @@ final class Correspondence {
 
     /** One of them, with what it has stored. */
     private final class Entity {
+        private final int number;
         private final EntityName name;
         private final List<Handled> handled = new ArrayList<>();
         private List<LedgerPart> journal = new ArrayList<>();
@@ -154,8 +166,9 @@ final class Correspondence {
         private int instance;
         private long clockNanos;
 
-        Entity(EntityName name) {
-            this.name = name;
+        Entity(int number) {
+            this.number = number;
+            this.name = new EntityName("E", "e" + number);
             this.ledger = newLedger();
         }
 
@@ -200,9 +213,16 @@ final class Correspondence {
             ledger.written(part);
         }
 
-        void send(Entity to) {
-            sent++;
-            write(List.of(new Outgoing(0, to.name, new Encoded("m", Cbor.NONE), Integer.toString(sent))));
+        void send(List<Letter> letters, List<LedgerEntry> with) {
+            List<LedgerEntry> wanted = new ArrayList<>(with);
+            for (Letter letter : letters) {
+                EntityName to = entities.get(letter.to()).name;
+                wanted.add(new Outgoing(0, to, new Encoded("m", Cbor.NONE), Integer.toString(sent.size())));
+                sent.add(letter.content());
+            }
+            if (!wanted.isEmpty()) {
+                write(wanted);
+            }
         }
 
         void settle() {
@@ -236,7 +256,7 @@ final class Correspondence {
                     && answer.verdict() == Verdict.FORGOTTEN
                     && !answer.text().equals(Verdict.HANDLED);
             if (answer == null || (fault == Fault.TRUSTS_OLD && isDoubted)) {
-                answer = Answer.success(Cbor.NONE);
+                answer = business.handle(number, contentOf(message));
                 handled.add(new Handled(from.name, Integer.parseInt(message.tag())));
                 if (fault == Fault.NOTES_LATE && random.nextInt(4) == 0) {
                     restart();
@@ -258,7 +278,11 @@ final class Correspondence {
             if (outbox == null || underWay == null) {
                 return;
             }
-            if (answer.verdict() == Verdict.FORGOTTEN && !answer.text().equals(Verdict.HANDLED)) {
+            boolean isForgotten = answer.verdict() == Verdict.FORGOTTEN;
+            List<Letter> next = isForgotten ? null : business.answered(number, contentOf(message), answer);
+            if (next != null) {
+                send(next, List.of(new Settled(message.number())));
+            } else if (isForgotten && !answer.text().equals(Verdict.HANDLED)) {
                 outbox.doubted(underWay, Long.parseLong(answer.text()));
             } else {
                 outbox.answered(underWay);
@@ -289,6 +313,10 @@ final class Correspondence {
             Outbox outbox = ledger.outbox();
             return outbox == null || outbox.size() == 0;
         }
+    }
+
+    private Object contentOf(Outgoing message) {
+        return sent.get(Integer.parseInt(message.tag()));
     }
 
     private Entity of(EntityName name) {
