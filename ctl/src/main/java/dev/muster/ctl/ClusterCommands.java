@@ -34,11 +34,11 @@ final class ClusterCommands {
         @Override
         Exit run(Ctl ctl) {
             JsonNode status = ctl.ask(Request.open("status"), "healthy");
-            ctl.show(status, () -> {
+            Exit exit = ctl.show(status, () -> {
                 ctl.terminal().line(headline(status));
                 ctl.terminal().table(status.path("rows"), COLUMNS);
             });
-            return status.path("healthy").asBoolean() ? Exit.OK : Exit.TROUBLE;
+            return status.path("healthy").asBoolean() ? exit : Exit.TROUBLE;
         }
 
         private static String headline(JsonNode status) {
@@ -52,7 +52,9 @@ final class ClusterCommands {
                     .collect(Collectors.joining());
             return status.path("cluster").asText()
                     + (status.path("healthy").asBoolean() ? " is healthy: " : " is NOT healthy: ") + ready + " of "
-                    + (rows.size() + status.path("missing").size()) + " members are ready" + unreachable;
+                    + (rows.size() + status.path("missing").size())
+                    + (status.path("missing").isEmpty() ? " members are ready" : " members say that they are ready")
+                    + unreachable;
         }
 
         private static String failing(JsonNode row) {

@@ -150,6 +150,13 @@ class CtlTest {
     }
 
     @Test
+    void a_member_that_cannot_be_asked_makes_a_status_incomplete_and_not_bad() {
+        body = "{\"healthy\":true,\"rows\":[],\"missing\":[{\"member\":\"a:1\",\"reason\":\"is older\"}]}";
+
+        assertThat(Run.at(url, "status").code()).isEqualTo(5);
+    }
+
+    @Test
     void an_answer_that_never_ends_is_given_up() {
         isEndless = true;
 

@@ -15,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
@@ -25,6 +27,9 @@ final class Shop implements NodeSetup {
 
     /** How often a cart has come into the memory of this process. */
     static final AtomicInteger ACTIVATIONS = new AtomicInteger();
+
+    /** Items whose events cannot be applied any more, as by a release with a fault. */
+    static final Set<String> SPOILED = ConcurrentHashMap.newKeySet();
 
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
 
@@ -50,6 +55,9 @@ final class Shop implements NodeSetup {
 
         @Override
         protected Content apply(Content before, Added added) {
+            if (SPOILED.contains(added.item())) {
+                throw new IllegalStateException(added.item() + " is spoiled");
+            }
             return new Content(before.items() + 1, added.item());
         }
     }

@@ -92,6 +92,23 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
+    void an_entity_that_could_not_recover_shows_its_events_and_which_one_it_fails_at() {
+        List.of("bread", "fish", "salt")
+                .forEach(item -> node.entity(Cart.class, "broken").await(new Cart.Add(item)));
+        Shop.SPOILED.add("fish");
+        try {
+            Run run = run("entity", "Cart", "broken");
+
+            assertThat(run.err()).contains("event 2 cannot be applied", "fish is spoiled");
+            assertThat(run.code()).isEqualTo(1);
+            assertThat(run.json().has("state")).isFalse();
+            assertThat(items(run.json())).containsExactly("bread", "fish", "salt");
+        } finally {
+            Shop.SPOILED.clear();
+        }
+    }
+
+    @Test
     void answers_that_an_entity_remembers_are_no_events() {
         EntityRef<Cart> cart = node.entity(Cart.class, "once");
         cart.once("first").await(new Cart.Add("tea"));

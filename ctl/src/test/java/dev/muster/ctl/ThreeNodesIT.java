@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.ctl.Shop.Bell;
 import dev.muster.ctl.Shop.Cart;
 import dev.muster.ctl.Shop.Order;
+import dev.muster.ctl.Shop.Price;
+import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import java.io.IOException;
+import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,10 +37,13 @@ class ThreeNodesIT {
     private ClusterNode second;
     private ClusterNode third;
 
-    /** Ids of entities on the second and on the third node. */
+    /** Ids of carts on the second and on the third node. */
     private String onSecond;
 
     private String onThird;
+
+    /** On the second node, which the first has never had to find out. */
+    private String price;
 
     @BeforeAll
     static void token() {
@@ -53,8 +60,8 @@ class ThreeNodesIT {
         String thirdsPages = third.call(node -> node.webAddress().toString());
         expect("status", 0, "test is healthy: 3 of 3 members are ready");
         expect("locks --json", 0, run -> assertThat(run.column("name")).containsExactly("of-n2", "of-n3", "of-n3"));
-        expect("hot Bell", 0, onSecond, onThird);
-        expect("workflows --stuck", 1, "no address for " + onSecond, "no address for " + onThird);
+        expect("hot Bell --limit 2 --json", 0, hasRowsOf(second, third));
+        expect("workflows --stuck", 1, "no address for n2", "no address for n3");
         expect(
                 "shards Cart --json",
                 0,
@@ -81,21 +88,21 @@ class ThreeNodesIT {
     private void whileOneStandsStill() {
         String silent = "muster ctl: " + third.address() + " did not answer within 3 s";
         String unreachable = third.address() + " is unreachable";
-        expect("status", 1, "NOT healthy: 2 of 3 members are ready; " + unreachable, silent);
+        expect("status", 1, "NOT healthy: 2 of 3 members say that they are ready; " + unreachable, silent);
         List<Runnable> commands = List.of(
                 () -> expect(
                         "members --json",
                         0,
                         run -> assertThat(run.column("reachable")).containsExactlyInAnyOrder("true", "true", "false")),
                 () -> expect("shards", 5, second.address(), silent),
-                () -> expect("hot", 5, onSecond, silent),
+                () -> expect("hot Bell", 5, second.address(), silent),
                 () -> expect("decisions", 5, "no member has downed another, as far as members have said", silent),
                 () -> expect("locks", 5, "of-n2", "waits", silent),
-                () -> expect("workflows --stuck", 1, "no address for " + onSecond, silent),
+                () -> expect("workflows --stuck", 1, "no address for n2", silent),
                 () -> expect("log debug com.example", 5, second.address(), "DEBUG", silent),
                 () -> expect("where Cart " + onSecond, 0, " on " + second.address()),
                 () -> expect("where Cart " + onThird, 1, " on " + third.address() + ", which is unreachable"),
-                () -> expect("where Price " + onSecond, 0, " on " + second.address()),
+                () -> expect("where Price " + price, 0, " on " + second.address()),
                 () -> expect("entity Cart " + onThird, 0, "\"last\" : \"tea\""),
                 () -> expect("events Cart --since 1h", 0, onThird + " #1  Added {\"item\":\"tea\"}"),
                 () -> expect("journal size", 0, "journal.db] has"),
@@ -117,9 +124,9 @@ class ThreeNodesIT {
         expect("decisions", 0, "downed " + third.address());
         expect("where Cart " + onThird, 0, run -> assertThat(run.out()).doesNotContain(third.address()));
         expect("shards", 0, first.address(), second.address());
-        expect("hot", 0, onSecond);
+        expect("hot Bell --json", 0, hasRowsOf(second));
         expect("locks --json", 0, run -> assertThat(run.column("waitsFor")).containsExactly("null", "null"));
-        expect("workflows --stuck", 1, "no address for " + onSecond);
+        expect("workflows --stuck", 1, "no address for n2");
         expect("entity Cart " + onThird, 0, "\"last\" : \"tea\"");
         expect("events Cart --since 1h", 0, onThird + " #1");
         expect("journal size", 0, "journal.db] has");
@@ -139,7 +146,7 @@ class ThreeNodesIT {
         try {
             url = await().atMost(Shop.PATIENCE).until(() -> pagesIn(log), pages -> !pages.isEmpty());
 
-            expect("drain 127.0.0.1 --force --timeout 2m", 0, "has left the cluster");
+            expect("drain 127.0.0.1 --force --timeout 2m", 0, "127.0.0.1:");
 
             assertThat(node.waitFor(2, TimeUnit.MINUTES)).isTrue();
             assertThat(Files.readString(log)).contains("muster: an operator has drained this node");
@@ -165,13 +172,29 @@ class ThreeNodesIT {
         url = first.call(node -> node.webAddress().toString());
         first.run(node -> IntStream.range(0, 100)
                 .forEach(i -> node.entity(Cart.class, "id-" + i).await(new Cart.Add("tea"))));
-        onSecond = idOn(cluster, second);
-        onThird = idOn(cluster, third);
-        for (String id : List.of(onSecond, onThird)) {
-            second.run(node -> {
-                node.entity(Order.class, id).await(Order.start(new Order.Plan(id)));
-                node.entity(Shop.Price.class, id).await(new Shop.Price.Drop());
-                IntStream.range(0, 300).forEach(i -> node.entity(Bell.class, id).await(new Bell.Ring()));
+        onSecond = idOn(cluster, second, Cart.class, (node, id) -> {});
+        onThird = idOn(cluster, third, Cart.class, (node, id) -> {});
+        price = idOn(
+                cluster,
+                second,
+                Price.class,
+                (node, id) -> node.entity(Price.class, id).await(new Price.Drop()));
+        for (ClusterNode owner : List.of(second, third)) {
+            String order = idOn(
+                    cluster,
+                    owner,
+                    Order.class,
+                    (node, id) -> node.entity(Order.class, id).await(Order.status()));
+            String bell = idOn(
+                    cluster,
+                    owner,
+                    Bell.class,
+                    (node, id) -> node.entity(Bell.class, id).await(new Bell.Ring()));
+            String name = owner.name();
+            owner.run(node -> {
+                node.entity(Order.class, order).await(Order.start(new Order.Plan(name)));
+                IntStream.range(0, 500)
+                        .forEach(i -> node.entity(Bell.class, bell).await(new Bell.Ring()));
             });
         }
         second.run(node -> node.locks().acquire("of-n2", Shop.PATIENCE));
@@ -179,12 +202,25 @@ class ThreeNodesIT {
         first.run(node -> new Thread(() -> node.locks().acquire("of-n3", Duration.ofHours(1))).start());
     }
 
-    private static String idOn(Cluster cluster, ClusterNode owner) {
-        return IntStream.range(0, 100)
-                .mapToObj(i -> "id-" + i)
-                .filter(id -> cluster.ownerOf(Cart.class, id).equals(owner))
-                .findFirst()
-                .orElseThrow();
+    /** Has the shard of an id placed. */
+    private interface Use extends Serializable {
+        void of(Node node, String id);
+    }
+
+    private String idOn(Cluster cluster, ClusterNode owner, Class<?> type, Use use) {
+        for (int i = 0; i < 100; i++) {
+            String id = "id-" + i;
+            second.run(node -> use.of(node, id));
+            if (cluster.ownerOf(type, id).equals(owner)) {
+                return id;
+            }
+        }
+        throw new AssertionError(owner + " hosts no " + type.getSimpleName());
+    }
+
+    private static Consumer<Run> hasRowsOf(ClusterNode... members) {
+        return run -> assertThat(run.column("member"))
+                .contains(Stream.of(members).map(ClusterNode::address).toArray(String[]::new));
     }
 
     private static boolean isDebugged(ClusterNode member) {

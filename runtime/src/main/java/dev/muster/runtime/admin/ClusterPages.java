@@ -26,7 +26,7 @@ final class ClusterPages {
     private final List<EntityType<?>> types;
     private final Survey survey;
 
-    /** @param healthy whether every member is up, reachable and ready, and has said so */
+    /** @param healthy whether every member is reachable, and all that can be asked have said that they are ready */
     record Status(
             String cluster,
             String node,
@@ -56,7 +56,7 @@ final class ClusterPages {
                 .filter(member -> !member.isReachable())
                 .map(member -> member.node().address())
                 .toList();
-        boolean isHealthy = report.missing().isEmpty()
+        boolean isHealthy = report.missing().stream().map(Missing::reason).allMatch(Survey.EARLIER_RELEASE::equals)
                 && report.rows().stream().allMatch(row -> row.path("ready").asBoolean())
                 && unreachable.isEmpty();
         return new Status(

@@ -13,6 +13,7 @@ import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.inspection.StoredType;
 import dev.muster.sharding.inspection.StoredTypes;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -42,9 +44,12 @@ final class EntityPages {
     /** Recoveries need the store, too. */
     private static final int MOST_READS = 4;
 
+    /** Longer than one who follows events on Cassandra waits for the next second. */
+    private static final Duration TURN = Duration.ofMillis(1500);
+
     private final Node node;
     private final List<EntityType<?>> types;
-    private final Semaphore reads = new Semaphore(MOST_READS);
+    private final Semaphore reads = new Semaphore(MOST_READS, true);
 
     /**
      * @param event the name of its type; null where the events up to this number are deleted
@@ -196,7 +201,7 @@ final class EntityPages {
     }
 
     private <T> T read(Function<StoreReader, T> task) {
-        if (!reads.tryAcquire()) {
+        if (!hasTurn()) {
             throw new Refusal(503, "this node reads the store for " + MOST_READS + " requests already; try again");
         }
         try (StoreReader store = reader()) {
@@ -205,6 +210,15 @@ final class EntityPages {
             throw new Refusal(503, String.valueOf(failed.getMessage()));
         } finally {
             reads.release();
+        }
+    }
+
+    private boolean hasTurn() {
+        try {
+            return reads.tryAcquire(TURN.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 

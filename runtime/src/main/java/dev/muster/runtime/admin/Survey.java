@@ -24,6 +24,9 @@ final class Survey {
     /** For all members together. */
     static final Duration PATIENCE = Duration.ofSeconds(3);
 
+    /** Why a member is missing with which nothing need be wrong. */
+    static final String EARLIER_RELEASE = "runs an earlier release of Muster, and was not asked";
+
     private final ActorSystem<?> system;
 
     /** A member whose rows are lacking; the reason goes on from its address. */
@@ -84,7 +87,7 @@ final class Survey {
 
     private CompletableFuture<JsonNode> ask(Member member, ObjectNode question) {
         if (!member.hasRole(AdminRoutes.ROLE)) {
-            return CompletableFuture.completedFuture(problem("runs an earlier release of Muster, and was not asked"));
+            return CompletableFuture.completedFuture(problem(EARLIER_RELEASE));
         }
         ActorSelection actor = system.classicSystem()
                 .actorSelection(RootActorPath.apply(member.address(), "/")
