@@ -32,6 +32,9 @@ record ShopProcess(Process process, Path logFile) {
                         "--management.server.address=127.0.0.1",
                         "--management.server.port=0",
                         "--management.tracing.sampling.probability=0",
+                        // On a busy machine a process may stand still for seconds. A killed one is noticed at once anyway.
+                        "--muster.swim.local.suspicion.least=15s",
+                        "--muster.downing.local.lease=15s",
                         "--spring.lifecycle.timeout-per-shutdown-phase=1h")
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());

@@ -6,6 +6,7 @@ import static dev.muster.spring.shop.RunningShop.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.datastax.oss.driver.api.core.CqlSession;
+import com.typesafe.config.Config;
 import dev.muster.micrometer.MusterTracing;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -41,6 +42,7 @@ class SeparatePortTest {
     void the_pages_are_on_the_management_port_and_not_on_that_of_the_application() {
         assertThat(send(shop.management("/metrics")).body()).contains("muster_lease_seconds");
         assertThat(send(shop.management("/muster/status")).body()).contains("shop");
+        assertThat(send(shop.management("/console")).body()).contains("<html");
         assertThat(status(shop.management("/ready"))).isEqualTo(200);
         assertThat(status(shop.application("/metrics"))).isEqualTo(404);
         assertThat(status(shop.application("/muster/sales"))).isEqualTo(404);
@@ -93,6 +95,15 @@ class SeparatePortTest {
     @Test
     void the_driver_that_muster_brings_makes_boot_open_no_session() {
         assertThat(shop.context().getBeanNamesForType(CqlSession.class)).isEmpty();
+    }
+
+    @Test
+    void no_shutdown_hook_of_pekko_runs_beside_that_of_boot() {
+        Config config = shop.node().system().settings().config();
+
+        assertThat(config.getBoolean("pekko.jvm-shutdown-hooks")).isFalse();
+        assertThat(config.getBoolean("pekko.coordinated-shutdown.run-by-jvm-shutdown-hook"))
+                .isFalse();
     }
 
     @Test
