@@ -67,7 +67,7 @@ final class Renewal {
             offered.requireValid(now);
             requireFit(offered);
             take(offered, now);
-        } catch (StartFailure refusal) {
+        } catch (RuntimeException refusal) { // of any kind, or there would be no next look
             LOG.warn("Goes on with the former TLS stores, as the new ones cannot be used: {}", refusal.getMessage());
         }
     }
