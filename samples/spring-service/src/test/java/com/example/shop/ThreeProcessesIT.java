@@ -112,6 +112,7 @@ class ThreeProcessesIT {
             assertThat(slow.getInputStream()).asString(UTF_8).contains("HTTP/1.1 200", "\"items\":1");
         }
         assertThat(shop.process().waitFor()).isEqualTo(143);
+        console.close();
     }
 
     /** Four at each process, in the order of the processes. */
