@@ -80,6 +80,11 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
         return bytes.length > 0 && (bytes[bytes.length - 1] == ADDED || bytes[bytes.length - 1] == REMOVED);
     }
 
+    /** Whether the write with this content removes its element. */
+    public static boolean isRemoval(byte[] content) {
+        return content[content.length - 1] == REMOVED;
+    }
+
     private CausalContext dotsOf(byte[] element) {
         return writes.dotsOf(content(element, ADDED)).union(writes.dotsOf(content(element, REMOVED)));
     }

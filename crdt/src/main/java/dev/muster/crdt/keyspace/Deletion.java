@@ -1,6 +1,7 @@
 package dev.muster.crdt.keyspace;
 
 import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.RWSet;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
@@ -22,22 +23,34 @@ public record Deletion(List<DotStore> values) {
     /** Keys of one name are in the order of their types. */
     private static final Key.Type FIRST = Key.Type.COUNTER;
 
-    /** The writes by which {@code replica} does it, each made for the shard as it is by then. Few values take one. */
+    /**
+     * The writes by which {@code replica} does it, each made for the shard as it is by then. Few values take one. None uncovers a write that has lost
+     * against a concurrent one, as the replica may end after any of them.
+     */
     public List<Function<Shard, Delta>> steps(long replica) {
-        CausalContext.Builder dots = new CausalContext.Builder();
-        List<Function<Shard, Delta>> counters = new ArrayList<>();
+        CausalContext.Builder first = new CausalContext.Builder();
+        CausalContext.Builder removals = new CausalContext.Builder();
+        List<Function<Shard, Delta>> whole = new ArrayList<>();
         long contents = 0;
         for (DotStore value : values) {
             contents += value.contents();
-            if (value.key().type().isCounter()) {
-                counters.add(now -> PNCounter.in(now, value.key()).deleted(replica));
+            Key.Type type = value.key().type();
+            if (type.isCounter()) {
+                whole.add(now -> PNCounter.in(now, value.key()).deleted(replica));
+            } else if ((type == Key.Type.REGISTER || type == Key.Type.DISABLE_WINS_FLAG) && value.contents() > 1) {
+                whole.add(now -> now.removed(replica, value.dots()));
             } else {
-                value.forEach(write -> dots.add(write.replica(), write.sequence(), write.sequence()));
+                value.forEach(write -> {
+                    boolean isRemoval = type == Key.Type.REMOVE_WINS_SET && RWSet.isRemoval(write.content());
+                    (isRemoval ? removals : first).add(write.replica(), write.sequence(), write.sequence());
+                });
             }
         }
         List<Function<Shard, Delta>> steps = new ArrayList<>();
-        Steps.of(dots.build()).forEach(part -> steps.add(now -> now.removed(replica, part)));
-        steps.addAll(counters);
+        for (CausalContext.Builder dots : List.of(first, removals)) {
+            Steps.of(dots.build()).forEach(part -> steps.add(now -> now.removed(replica, part)));
+        }
+        steps.addAll(whole);
         return steps.size() > 1 && contents <= Steps.MOST_DOTS ? List.of(now -> now.together(steps)) : steps;
     }
 
