@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
+import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.WrittenContacts;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.join.Hello;
@@ -66,6 +67,7 @@ final class NodeConfig {
         roles.add(ReleaseRoles.of(protocol.hash()));
         roles.add(MessageRoles.of(merged));
         roles.add(MessageRoles.STORED_MESSAGES);
+        roles.add(MessageRoles.STORED_TRACES);
         roles.add(AdminRoutes.ROLE);
         roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
         required.put(ROLES, List.copyOf(roles));
@@ -78,13 +80,14 @@ final class NodeConfig {
         if (tls != null) {
             required.putAll(tls(tls));
         }
-        return ConfigFactory.parseMap(required)
+        Config config = ConfigFactory.parseMap(required)
                 .withValue(CASSANDRA_DRIVER, merged.getValue(CASSANDRA_DRIVER))
                 .withFallback(application.withoutPath("muster")) // merged has it, as its readers want it
                 .withFallback(loggers(application, merged))
                 .withFallback(ConfigFactory.parseMap(tuned(settings.profile().timings())))
                 .withFallback(merged)
                 .resolve();
+        return DirectConnections.areGiven(config) ? config : withRoles(config, List.of(DirectConnections.NOT_GIVEN));
     }
 
     /** Where others may have this node's address in writing. */
@@ -106,8 +109,12 @@ final class NodeConfig {
 
     /** The same for a node that hosts {@code types}, as it tells the other members by roles. */
     static Config withTypes(Config config, List<EntityType<?>> types) {
+        return withRoles(config, TypeRoles.of(types));
+    }
+
+    private static Config withRoles(Config config, Collection<String> more) {
         SortedSet<String> roles = new TreeSet<>(config.getStringList(ROLES));
-        roles.addAll(TypeRoles.of(types));
+        roles.addAll(more);
         return config.withValue(ROLES, ConfigValueFactory.fromIterable(roles));
     }
 

@@ -11,11 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A proxy before each node fails for reasons of its own. That is silence, for which these nodes have much patience, and never proof of an end. */
+/** A proxy before a node fails for reasons of its own. That is silence, for which these nodes have much patience, and never proof of an end. */
 class BehindProxiesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final List<String> PATIENCE =
@@ -25,21 +25,22 @@ class BehindProxiesTest {
     private final List<Node> nodes = new ArrayList<>();
     private final List<Relay> proxies = new ArrayList<>();
 
-    @BeforeEach
-    void start(@TempDir Path data) throws IOException {
+    /** Three nodes, of which the last ones have a proxy each. */
+    private void start(Path data, int withProxy) throws IOException {
         PATIENCE.forEach(setting -> System.setProperty(setting, "300s"));
         ConfigFactory.invalidateCaches();
-        for (int count = 0; count < 3; count++) {
-            int bound = NodeStartTest.freePort();
-            Relay proxy = closing.add(Relay.between(0, bound));
-            proxies.add(proxy);
-            nodes.add(closing.add(Node.named("proxies")
-                    .data(data)
-                    .host("127.0.0.1")
-                    .port(proxy.port())
-                    .bind("127.0.0.1", bound)
-                    .seeds("127.0.0.1:" + proxies.get(0).port())
-                    .start()));
+        for (int left = 3; left > 0; left--) {
+            Node.Builder builder = Node.named("proxies").data(data);
+            if (left <= withProxy) {
+                int bound = NodeStartTest.freePort();
+                Relay proxy = closing.add(Relay.between(0, bound));
+                proxies.add(proxy);
+                builder.host("127.0.0.1").port(proxy.port()).bind("127.0.0.1", bound);
+            }
+            if (!nodes.isEmpty()) {
+                builder.seeds(nodes.get(0).self().node().address());
+            }
+            nodes.add(closing.add(builder.start()));
         }
         await().atMost(LONG).until(this::areAllWell);
     }
@@ -51,9 +52,12 @@ class BehindProxiesTest {
         closing.close();
     }
 
-    @Test
-    void a_proxy_that_hangs_or_refuses_and_restarts_removes_nobody() throws IOException {
-        Relay proxy = proxies.get(2);
+    @ParameterizedTest(name = "{0} of three behind a proxy")
+    @ValueSource(ints = {3, 1})
+    void a_proxy_that_hangs_or_refuses_and_restarts_removes_nobody(int withProxy, @TempDir Path data)
+            throws IOException {
+        start(data, withProxy);
+        Relay proxy = proxies.get(withProxy - 1);
 
         proxy.hang();
         await().atMost(LONG).until(() -> !areAllWell());

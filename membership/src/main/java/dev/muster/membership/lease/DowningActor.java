@@ -254,19 +254,20 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     @Override
     public void tryPort(Output.Try output) {
         NodeId node = output.node();
+        boolean isDirect = setup.isDirect() && !sight.isBehindProxy(node);
         getContext()
                 .pipeToSelf(
-                        CompletableFuture.supplyAsync(() -> look(node), setup.blocking()),
+                        CompletableFuture.supplyAsync(() -> look(node, isDirect), setup.blocking()),
                         (found, failure) -> failure == null ? found : new Tried(node, Port.SILENT));
     }
 
     /** Blocks. */
-    private Command look(NodeId node) {
+    private Command look(NodeId node, boolean isDirect) {
         if (runs.hasEnded(node)) {
             return new Ended(node);
         }
         Port port = Ports.attempt(node, Ports.TIMEOUT_MILLIS);
-        return new Tried(node, port == Port.REFUSED && !setup.isDirect() ? Port.SILENT : port);
+        return new Tried(node, port == Port.REFUSED && !isDirect ? Port.SILENT : port);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.membership.lease;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.DownAll;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.KeepOldest;
@@ -24,8 +25,6 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     static final String ROOT = "muster.downing";
     static final String DRY_RUN = ROOT + ".dry-run";
 
-    static final String DIRECT = ROOT + ".direct-connections";
-
     private static final String TRANSPORT = "pekko.remote.artery.transport";
     private static final String ASKS = ROOT + ".hosts-ask-for-lease";
     private static final String STOP_WITHIN = ROOT + ".stop-within";
@@ -45,8 +44,8 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     public static DowningConfig of(Config config) {
         try {
             requireTcp(config.getString(TRANSPORT));
-            if (!isAuto(config)) {
-                config.getBoolean(DIRECT);
+            if (!DirectConnections.isAuto(config)) {
+                config.getBoolean(DirectConnections.SETTING);
             }
             String profile = config.getString(ROOT + ".profile").toLowerCase(Locale.ROOT);
             if (!SwimConfig.PROFILES.contains(profile)) {
@@ -68,11 +67,6 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
         } catch (ConfigException fault) {
             throw new IllegalArgumentException(String.valueOf(fault.getMessage()), fault);
         }
-    }
-
-    /** Whether a node is to find out by itself if connections to members are direct. */
-    static boolean isAuto(Config config) {
-        return config.getString(DIRECT).equalsIgnoreCase("auto");
     }
 
     private static void requireTcp(String transport) {

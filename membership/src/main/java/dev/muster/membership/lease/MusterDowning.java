@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionText;
+import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
@@ -107,7 +108,7 @@ public class MusterDowning extends DowningProvider {
             NodeId self = MembershipView.nodeOf(cluster.selfUniqueAddress());
             RunLocks.hold(self);
             system.registerOnTermination(() -> RunLocks.release(self));
-            boolean isDirect = Ports.areDirect(system.settings().config());
+            boolean isDirect = DirectConnections.areGiven(system.settings().config());
             log.info(
                     isDirect
                             ? "A member whose port refuses connections counts as ended"

@@ -1,13 +1,10 @@
 package dev.muster.membership.lease;
 
-import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.lease.Deaths.Port;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.Socket;
 import java.util.Locale;
 
@@ -17,35 +14,8 @@ final class Ports {
     static final int TIMEOUT_MILLIS = 500;
 
     private static final String REFUSED = "refused";
-    private static final String ARTERY = "pekko.remote.artery.";
 
     private Ports() {}
-
-    /**
-     * Whether a refusal comes from the node's own host, so that it proves the node's end: as {@code muster.downing.direct-connections} says, or else if
-     * this node listens where others look for it.
-     */
-    static boolean areDirect(Config config) {
-        if (!DowningConfig.isAuto(config)) {
-            return config.getBoolean(DowningConfig.DIRECT);
-        }
-        String port = config.getString(ARTERY + "canonical.port");
-        String boundPort = config.getString(ARTERY + "bind.port");
-        String host = config.getString(ARTERY + "canonical.hostname");
-        String boundHost = config.getString(ARTERY + "bind.hostname");
-        return (boundPort.isEmpty() || boundPort.equals(port))
-                && (boundHost.isEmpty() || boundHost.equals(host) || isSame(host, boundHost));
-    }
-
-    private static boolean isSame(String host, String boundHost) {
-        try {
-            InetAddress known = InetAddress.getByName(host);
-            InetAddress bound = InetAddress.getByName(boundHost);
-            return bound.isAnyLocalAddress() ? NetworkInterface.getByInetAddress(known) != null : known.equals(bound);
-        } catch (IOException unknown) {
-            return false;
-        }
-    }
 
     /**
      * Connects to where {@code node} listens, and closes the connection at once. Blocks for up to {@code timeoutMillis}.

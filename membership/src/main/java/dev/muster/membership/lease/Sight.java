@@ -3,6 +3,7 @@ package dev.muster.membership.lease;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Voter;
@@ -34,6 +35,7 @@ final class Sight {
     private final String dataCenter;
     private final SortedMap<NodeId, Voter> voters = new TreeMap<>();
     private final SortedMap<NodeId, Status> statuses = new TreeMap<>();
+    private final SortedSet<NodeId> behindProxies = new TreeSet<>();
     private SortedSet<Accusation> accusations = Collections.emptySortedSet();
     private SortedSet<NodeId> seen = Collections.emptySortedSet();
     private Isolation isolation = Isolation.CONNECTED;
@@ -49,8 +51,12 @@ final class Sight {
             Voter voter = voterOf(change.member());
             if (change instanceof MemberRemoved) {
                 voters.remove(voter.node());
+                behindProxies.remove(voter.node());
             } else {
                 voters.put(voter.node(), voter);
+                if (change.member().hasRole(DirectConnections.NOT_GIVEN)) {
+                    behindProxies.add(voter.node());
+                }
             }
         } else if (event instanceof ReachabilityChanged change) {
             accusations = accusationsOf(change.reachability());
@@ -70,6 +76,11 @@ final class Sight {
         } else if (output instanceof Output.IsolationChanged changed) {
             isolation = changed.isolation();
         }
+    }
+
+    /** Whether a member says that something stands before its port. */
+    boolean isBehindProxy(NodeId node) {
+        return behindProxies.contains(node);
     }
 
     /** All that is seen now. */

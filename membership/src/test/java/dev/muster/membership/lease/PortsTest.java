@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.lease.Deaths.Port;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -47,7 +48,7 @@ class PortsTest {
     })
     void a_refusal_proves_something_only_if_it_is_the_nodes_own(
             String said, String host, String port, String boundHost, String boundPort, boolean isDirect) {
-        assertThat(Ports.areDirect(ConfigFactory.parseMap(Map.of(
+        assertThat(DirectConnections.areGiven(ConfigFactory.parseMap(Map.of(
                         "muster.downing.direct-connections", said,
                         "pekko.remote.artery.canonical.hostname", host,
                         "pekko.remote.artery.canonical.port", port,
