@@ -47,6 +47,25 @@ class CrashIT {
         assertThat(grounds(cluster)).containsOnly("CRASH");
     }
 
+    /** No file has such a name, so no node finds the locks of the others. */
+    @Test
+    @Tag("chaos")
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Here.class,
+            jvmFlags = "-Duser.name=no/witness",
+            faults = FaultKind.PARTITION,
+            network = NetworkMode.PROXY)
+    void without_a_witness_a_process_behind_a_proxy_is_replaced_when_its_lease_has_run_out(Cluster cluster) {
+        cluster.awaitAllUp();
+        cluster.node("n3").kill();
+
+        cluster.awaitUp(cluster.nodes("n1", "n2"), Cluster.PATIENCE);
+
+        assertThat(grounds(cluster)).containsOnly("SPLIT");
+    }
+
     private static List<String> grounds(Cluster cluster) {
         return cluster.nodes("n1", "n2").stream()
                 .flatMap(node -> node.<List<String>>call(CrashIT::groundsOf).stream())

@@ -2,6 +2,10 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
+import java.util.HashMap;
+import java.util.Comparator;
+import dev.muster.testkit.ClusterEvent;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
@@ -30,11 +34,7 @@ class RememberedIT {
 
     @Test
     void they_come_back_after_a_crash_a_rolling_restart_and_the_end_of_all_nodes(Cluster cluster, History history) {
-        cluster.awaitAllUp();
-        cluster.node("n1")
-                .run(node ->
-                        SENTRIES.forEach(name -> node.entity(Sentry.class, name).await(new Sentry.Begin())));
-        awaitAll(cluster);
+        post(cluster);
 
         cluster.node("n2").kill();
         awaitAll(cluster);
@@ -50,6 +50,39 @@ class RememberedIT {
                 .as("signs of life")
                 .hasSizeGreaterThan(SENTRIES.size());
         Checks.singleInstance(history.transcript()).requireValid();
+    }
+
+    /** How long they are away is in the timeline. */
+    @Test
+    void they_come_back_when_their_node_leaves(Cluster cluster) {
+        post(cluster);
+        long leavesNanos = System.nanoTime();
+
+        cluster.node("n2").stop();
+
+        awaitAll(cluster);
+        long backNanos = System.nanoTime();
+        cluster.await("a sign of life of each", Cluster.PATIENCE, () -> cluster.events().stream()
+                .filter(event -> event.nanos() - backNanos > 0)
+                .flatMap(event -> event.as(Event.Effect.class).stream())
+                .map(Event.Effect::entity).distinct().count() == SENTRIES.size());
+        Map<String, Long> lastSigns = new HashMap<>();
+        long longestNanos = 0;
+        for (ClusterEvent event : cluster.events().stream().sorted(Comparator.comparing(ClusterEvent::nanos)).toList()) {
+            if (event.value() instanceof Event.Effect sign) {
+                Long before = lastSigns.put(sign.entity(), event.nanos());
+                if (before != null && event.nanos() - leavesNanos > 0) {
+                    longestNanos = Math.max(longestNanos, event.nanos() - before);
+                }
+            }
+        }
+        cluster.note("longest time without a sign of life: " + longestNanos / 1_000_000 + " ms");
+    }
+
+    private static void post(Cluster cluster) {
+        cluster.awaitAllUp();
+        cluster.node("n1").run(node -> SENTRIES.forEach(name -> node.entity(Sentry.class, name).await(new Sentry.Begin())));
+        awaitAll(cluster);
     }
 
     private static void awaitAll(Cluster cluster) {
