@@ -39,6 +39,7 @@ class ApiTest {
             "dev.muster.runtime.health",
             "dev.muster.runtime.timeline",
             "dev.muster.runtime.web.EventStream",
+            "dev.muster.runtime.web.Exchange",
             "dev.muster.runtime.web.Handler",
             "dev.muster.runtime.web.Json",
             "dev.muster.runtime.web.PresenceJson",
@@ -46,6 +47,12 @@ class ApiTest {
             "dev.muster.runtime.web.WebRequest",
             "dev.muster.runtime.web.WebResponse",
             "dev.muster.runtime.web.WebServer",
+            "dev.muster.micrometer",
+            "dev.muster.spring.Entities",
+            "dev.muster.spring.EntityComponent",
+            "dev.muster.spring.NodeCustomizer",
+            "dev.muster.spring.test.AutoConfigureTestNode",
+            "dev.muster.spring.test.MusterTest",
             "dev.muster.faults",
             "dev.muster.testkit",
             "dev.muster.testkit.history"));
@@ -57,6 +64,8 @@ class ApiTest {
         "crdt, crdt",
         "persistence, persistence",
         "runtime, runtime",
+        "micrometer, micrometer",
+        "spring, spring",
         "faults, faults",
         "multi-jvm-tests, testkit"
     })

@@ -38,7 +38,9 @@ public final class DriverSettings {
             "advanced.netty.admin-group.shutdown.quiet-period", "0",
             "advanced.reconnection-policy.base-delay", "200ms",
             "advanced.reconnection-policy.max-delay", "5s",
-            "advanced.resolve-contact-points", "false");
+            "advanced.resolve-contact-points", "false",
+            // The library for the native clock is left out, and looking for it logs a stack trace.
+            "advanced.timestamp-generator.force-java-clock", "true");
 
     private DriverSettings() {}
 
