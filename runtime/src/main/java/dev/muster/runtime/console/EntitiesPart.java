@@ -29,8 +29,8 @@ record EntitiesPart(
     static final int MOST_HOT = 8;
     static final int MOST_HAND_OFFS = 8;
 
-    /** An estimate halves every half minute and never reaches zero. */
-    private static final double LEAST_HOT_PER_SECOND = 0.1;
+    /** A single message that happens to be sampled counts as 0.4 a second. */
+    private static final double LEAST_HOT_PER_SECOND = 1;
 
     /** The id is null without the token. */
     record Hot(String type, @Nullable String id, double perSecond) {}

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * bucket. Not thread safe.
  */
 final class Paced<T> {
-    static final int REST = 600;
+    static final int REST = 1000;
 
     /** The share of so much time can be saved up. */
     private static final long SAVED_NANOS = TimeUnit.MINUTES.toNanos(2);

@@ -90,7 +90,8 @@ final class Outbox {
         /** The frame as the event-stream format wants it: each line of the data in its own field. */
         String text() {
             StringBuilder text = new StringBuilder("event: ").append(name).append('\n');
-            for (String line : LINE_END.split(data, -1)) {
+            boolean isOneLine = data.indexOf('\n') < 0 && data.indexOf('\r') < 0; // much faster than the pattern
+            for (String line : isOneLine ? new String[] {data} : LINE_END.split(data, -1)) {
                 text.append("data: ").append(line).append('\n');
             }
             return text.append('\n').toString();

@@ -105,7 +105,7 @@ function aboutLink(member) {
   const direct = member.link === "up" ? "link up" : "only others reach it";
   return [
     member.liveness === "alive" ? direct : "does not answer",
-    `round trip ${duration(member.roundTripMillis)}`,
+    `round trip p99 ${duration(member.roundTripMillis)}`,
     `suspicion ${member.suspicion.toFixed(1)}`,
   ];
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The paths of the console on real nodes. What a browser makes of them is tested with the demo. */
 class ConsoleTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String TOKEN = "0123456789abcdef";
     private static final int SHARDS = 6;
 

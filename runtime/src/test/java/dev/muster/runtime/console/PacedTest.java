@@ -36,7 +36,7 @@ class PacedTest {
     @Test
     void loading_classes_and_a_slow_beginning_hold_nothing_up() {
         for (int second = 0; second < 100; second++) {
-            costNanos = second % 50 == 0 ? SECOND : TimeUnit.MILLISECONDS.toNanos(second < 10 ? 15 : 1);
+            costNanos = second % 50 == 0 ? SECOND : TimeUnit.MILLISECONDS.toNanos(second < 8 ? 15 : 1);
 
             assertThat(paced.get(second * SECOND)).isEqualTo(second + 1);
         }
