@@ -18,6 +18,7 @@ import dev.muster.benchmarks.membership.Standing;
 import dev.muster.benchmarks.memory.Memory;
 import dev.muster.benchmarks.micro.Micro;
 import dev.muster.benchmarks.observation.Observing;
+import dev.muster.benchmarks.pages.PageCosts;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Watch;
 import dev.muster.benchmarks.remote.Remote;
@@ -46,6 +47,7 @@ public final class Bench {
             new Case("failover", "the time until entities answer again after a node is lost", Failover::run),
             new Case("restart", "what callers wait while nodes die, leave or start", Restart::run),
             new Case("membership", "what it costs to be a member while nothing happens", Standing::run),
+            new Case("pages", "what the console costs a node, and readiness beside half-sent requests", PageCosts::run),
             new Case("balance", "how evenly shards are placed, and what moves", Balance::run),
             new Case("memory", "what an idle entity and a passivated id weigh", Memory::run),
             new Case("micro", "what single steps take, such as finding a route", Micro::run),
