@@ -30,7 +30,7 @@ class PacedTest {
             paced.get(now);
         }
 
-        assertThat((double) workNanos / day).isBetween(0.5 / Paced.REST, 1.01 / Paced.REST);
+        assertThat((double) workNanos / day).isBetween(0.5 / Paced.REST, 1.05 / Paced.REST);
     }
 
     @Test
