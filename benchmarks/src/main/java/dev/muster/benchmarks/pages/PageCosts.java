@@ -33,7 +33,9 @@ public final class PageCosts {
     private static final Duration LIMIT = Duration.ofMinutes(30);
     private static final int WATCHERS = 5;
     private static final int HALF_SENT = 200;
-    private static final int PROBES = 200;
+
+    /** Few, as the node ends a half-sent request after ten seconds. */
+    private static final int PROBES = 50;
 
     /** Until a stream has noticed that its client is gone, and until what was compiled for a burst is compiled. */
     private static final int SETTLE_SECONDS = 5;
