@@ -1,16 +1,25 @@
 package dev.muster.suites;
 
+import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What consumers have made of events is what a replay from the start makes of them, whoever dies in between. */
 class ConsumersIT {
+    private static final int PURSES = 50;
+    private static final int BURST = 500;
+
     @BeforeAll
     static void clear() throws SQLException, IOException {
         Views.clear("few", "many");
@@ -27,12 +36,49 @@ class ConsumersIT {
     @Tag("chaos")
     @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=many")
     void views_are_right_however_often_they_are_killed(Cluster cluster) {
-        requireRightViews(cluster, 6);
+        requireRightViewsAfterRandomKills(cluster, 8);
+    }
+
+    /** The seed of the cluster says which node dies, and after how many events of a burst. */
+    static void requireRightViewsAfterRandomKills(Cluster cluster, int kills) {
+        Random random = new Random(cluster.seed());
+        cluster.awaitAllUp();
+        for (int kill = 0; kill < kills; kill++) {
+            ClusterNode victim =
+                    cluster.nodes().get(random.nextInt(cluster.nodes().size()));
+            ClusterNode client = cluster.anyOther(victim);
+            int awaited = random.nextInt(BURST);
+            client.call(node -> deposit(node, BURST), Cluster.PATIENCE);
+            client.call(node -> deposit(node, awaited), Cluster.PATIENCE);
+            System.out.println("consumers: " + victim.name() + " is killed after " + awaited + " of a burst");
+            victim.kill();
+            victim.restart();
+            cluster.awaitAllUp();
+        }
+        cluster.node("n1").call(node -> deposit(node, BURST), Cluster.PATIENCE);
+
+        awaitRightViews(cluster);
+    }
+
+    /** Begins a burst of deposits, and waits until some of them are answered. */
+    private static int deposit(Node node, int awaited) {
+        List<CompletableFuture<Long>> asked = IntStream.range(0, BURST)
+                .mapToObj(number -> node.entity(Purse.class, "p" + number % PURSES)
+                        .once(UUID.randomUUID().toString())
+                        .ask(new Purse.Deposit(number + 1), Cluster.PATIENCE)
+                        .toCompletableFuture())
+                .toList();
+        asked.subList(0, awaited).forEach(CompletableFuture::join);
+        return awaited;
     }
 
     static void requireRightViews(Cluster cluster, int kills) {
         TransfersIT.requireRightBalances(cluster, kills);
 
+        awaitRightViews(cluster);
+    }
+
+    private static void awaitRightViews(Cluster cluster) {
         ClusterNode node = cluster.node("n1");
         cluster.await(
                 "the views are what a replay makes of the events",

@@ -13,95 +13,127 @@ import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Formation;
 import dev.muster.testkit.PlanRun;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever happens to nodes and links, no money is made and none is lost. */
+/** Whatever happens to nodes and links, each transfer is done whole and once, or not at all. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 3,
         formation = Formation.TOGETHER,
-        entities = {Purse.class, Transfer.class},
+        entities = {Account.class, Transfer.class},
         network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
 class MoneyIT {
-    private static final int PURSES = 100;
-    private static final long FIRST = 10_000;
-    private static final int AT_ONCE = 50;
+    private static final int LEAST_OF_EACH_KIND = 10_000;
+    /** On a slow machine the faults are repeated, so that all transfers are begun under them. */
+    private static final int MOST_ROUNDS = 5;
+
+    private static final int AT_ONCE = 200;
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     @ClusterProperty(
             runs = 1,
             duration = "120s",
-            faults = {FaultKind.CRASH, FaultKind.PAUSE, FaultKind.CUT, FaultKind.PARTITION})
-    void the_sum_stays_what_it_was(Cluster cluster, FaultPlan plan) {
+            faults = {FaultKind.CRASH, FaultKind.PAUSE, FaultKind.CUT, FaultKind.PARTITION},
+            shrinkTries = 0)
+    void no_transfer_is_half_done_or_done_twice(Cluster cluster, FaultPlan plan) {
         cluster.awaitAllUp();
-        cluster.node("n1")
-                .run(node -> IntStream.range(0, PURSES)
-                        .forEach(purse -> node.entity(Purse.class, "p" + purse)
-                                .once("first")
-                                .await(new Purse.Deposit(FIRST))));
-        AtomicInteger done = new AtomicInteger();
+        BitSet acknowledged = new BitSet();
+        int begun = 0;
+        int rounds = 0;
+        for (; rounds < MOST_ROUNDS && fewest(acknowledged) < LEAST_OF_EACH_KIND; rounds++) {
+            begun = sendUnder(plan, cluster, begun, acknowledged);
+        }
+        System.out.println("transfers: " + begun + " begun in " + rounds + " rounds of faults, acknowledged "
+                + workflows(acknowledged) + " by workflows and "
+                + (acknowledged.cardinality() - workflows(acknowledged)) + " by messages");
+
+        requireRightBooks(cluster, begun, acknowledged);
+        assertThat(fewest(acknowledged)).isGreaterThanOrEqualTo(LEAST_OF_EACH_KIND);
+    }
+
+    /** The workflows are asked only when the money has arrived: they must come to their end by themselves. */
+    private static void requireRightBooks(Cluster cluster, int begun, BitSet acknowledged) {
+        ClusterNode auditor = cluster.node("n1");
+        try {
+            cluster.await(
+                    "all that was acknowledged has arrived",
+                    Cluster.PATIENCE,
+                    () -> auditor.<Boolean>call(node -> hasArrived(node, acknowledged), Cluster.PATIENCE));
+            cluster.awaitOnAll(
+                    "nothing is under way",
+                    node -> node.unanswered(Account.class).isEmpty()
+                            && node.unanswered(Transfer.class).isEmpty());
+            cluster.await(
+                    "each transfer has both its legs or none, and each workflow is over",
+                    Cluster.PATIENCE,
+                    () -> faults(auditor, begun, acknowledged).isEmpty());
+        } catch (AssertionError wrong) {
+            throw new AssertionError("the books say: " + faults(auditor, begun, acknowledged), wrong);
+        }
+    }
+
+    private static boolean hasArrived(Node node, BitSet acknowledged) {
+        Account.Balance total = Books.total(node);
+        return total.cents() == 0 && total.legs() >= 2L * acknowledged.cardinality();
+    }
+
+    private static List<String> faults(ClusterNode auditor, int begun, BitSet acknowledged) {
+        return auditor.call(node -> Books.faults(node, begun, acknowledged), Cluster.PATIENCE);
+    }
+
+    private static long workflows(BitSet ids) {
+        return ids.stream().filter(Books::isWorkflow).count();
+    }
+
+    private static long fewest(BitSet ids) {
+        return Math.min(workflows(ids), ids.cardinality() - workflows(ids));
+    }
+
+    /** Begins transfers for as long as the faults last; the id of the next one. */
+    private static int sendUnder(FaultPlan plan, Cluster cluster, int firstId, BitSet acknowledged) {
+        int next = firstId;
         try (PlanRun run = cluster.run(plan)) {
-            for (int seed = 0; !run.isOver(); seed++) {
+            while (!run.isOver()) {
                 for (ClusterNode node : cluster.awake()) {
-                    done.addAndGet(sendThrough(node, seed));
+                    sendThrough(node, next).forEach(acknowledged::set);
+                    next += AT_ONCE;
                 }
             }
             run.await();
         }
         cluster.recover();
         cluster.awaitAllUp();
-        cluster.note(done + " transfers");
-        System.out.println("transfers: " + done);
-        cluster.await(
-                "all that was taken has arrived",
-                Cluster.PATIENCE,
-                () -> cluster.node("n1").<Long>call(MoneyIT::sum) == PURSES * FIRST);
-        cluster.awaitOnAll(
-                "nothing is under way",
-                node -> node.unanswered(Purse.class).isEmpty()
-                        && node.unanswered(Transfer.class).isEmpty());
-
-        assertThat(cluster.node("n1").<Long>call(MoneyIT::sum)).isEqualTo(PURSES * FIRST);
+        return next;
     }
 
-    private static long sum(Node node) {
-        return IntStream.range(0, PURSES)
-                .mapToLong(purse -> node.entity(Purse.class, "p" + purse).await(new Purse.Balance()))
-                .sum();
-    }
-
-    /** How many were acknowledged; of the others it is not known whether they were done. */
-    private static int sendThrough(ClusterNode client, int seed) {
+    /** Those that were acknowledged; of the others it is not known whether they were done. */
+    private static List<Integer> sendThrough(ClusterNode client, int firstId) {
         try {
             return client.call(
-                    node -> {
-                        SplittableRandom random = new SplittableRandom(seed);
-                        List<CompletableFuture<Boolean>> asked = new ArrayList<>();
-                        for (int count = 0; count < AT_ONCE; count++) {
-                            String from = "p" + random.nextInt(PURSES);
-                            String to = "p" + random.nextInt(PURSES);
-                            long cents = random.nextLong(1, FIRST / 10);
-                            CompletionStage<?> begun = count % 2 == 0
-                                    ? node.entity(Purse.class, from).ask(new Purse.Send(to, cents), PATIENCE)
-                                    : node.entity(
-                                                    Transfer.class,
-                                                    node.self().node().uid() + "-" + seed + "-" + count)
-                                            .ask(Transfer.start(new Transfer.Plan(from, to, cents)), PATIENCE);
-                            asked.add(begun.toCompletableFuture().handle((answer, failure) -> failure == null));
-                        }
-                        return (int)
-                                asked.stream().filter(CompletableFuture::join).count();
-                    },
+                    node -> IntStream.range(firstId, firstId + AT_ONCE)
+                            .mapToObj(id -> begin(node, id)
+                                    .handle((answer, failure) -> failure == null ? List.of(id) : List.<Integer>of())
+                                    .toCompletableFuture())
+                            .toList()
+                            .stream()
+                            .map(CompletableFuture::join)
+                            .flatMap(List::stream)
+                            .toList(),
                     PATIENCE.multipliedBy(2));
         } catch (RuntimeException died) { // or is cut off from this test
-            return 0;
+            return List.of();
         }
+    }
+
+    private static CompletionStage<?> begin(Node node, int id) {
+        Transfer.Plan plan = Books.plan(id);
+        return Books.isWorkflow(id)
+                ? node.entity(Transfer.class, "t" + id).ask(Transfer.start(plan), PATIENCE)
+                : node.entity(Account.class, plan.from()).ask(new Account.Send(plan), PATIENCE);
     }
 }

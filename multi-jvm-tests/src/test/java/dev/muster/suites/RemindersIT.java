@@ -2,22 +2,29 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
+import dev.muster.sharding.EntityRef;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Reminders come once, and not too early, whoever dies meanwhile. */
+/** Reminders come once, and not too early, whoever dies while they are due. */
 @ClusterTest(nodes = 3, entities = Sleeper.class)
 class RemindersIT {
     private static final int AT_ONCE = 500;
+    private static final Duration PATIENCE = Cluster.PATIENCE.multipliedBy(3);
 
     @Test
     @Tag("smoke")
@@ -31,55 +38,75 @@ class RemindersIT {
         requireReminders(cluster, 100_000, 60_000);
     }
 
-    private static void requireReminders(Cluster cluster, int count, int withinMillis) {
+    private static void requireReminders(Cluster cluster, int count, long withinMillis) {
         cluster.awaitAllUp();
         ClusterNode client = cluster.node("n1");
-        client.run(node -> inPortions(
-                count,
-                from -> IntStream.range(from, Math.min(count, from + AT_ONCE))
-                        .mapToObj(number -> node.entity(Sleeper.class, "s" + number)
-                                .once("sleep")
-                                .ask(new Sleeper.Sleep(withinMillis / 2 + number % (withinMillis / 2)))
-                                .toCompletableFuture())));
+        // Reminders for tomorrow show how long it takes to set all, and must be replaced.
+        long beginMillis = System.currentTimeMillis();
+        sleep(client, count, beginMillis + TimeUnit.DAYS.toMillis(1), withinMillis);
+        long firstDueMillis = 2 * System.currentTimeMillis() - beginMillis;
+        sleep(client, count, firstDueMillis, withinMillis);
+
+        List<Long> kills = new ArrayList<>();
         for (ClusterNode owner : cluster.nodes("n2", "n3")) {
+            long killMillis = firstDueMillis + (kills.size() + 1) * withinMillis / 4;
+            cluster.await("reminders are due", PATIENCE, () -> System.currentTimeMillis() >= killMillis);
+            kills.add(System.currentTimeMillis() - firstDueMillis);
             owner.kill();
             owner.restart();
             cluster.awaitAllUp();
         }
+        client.call(node -> awaitEvents(node, count), PATIENCE);
 
-        cluster.await(
-                "all have woken up",
-                Cluster.PATIENCE.multipliedBy(2),
-                () -> client.<Integer>call(node -> woken(node, count)) == count);
-
-        List<Long> late = client.call(node -> lateness(node, count));
-        System.out.println("reminders: " + late.size() + ", late by " + late.get(late.size() / 2) + " ms (half), "
-                + late.get(late.size() - 1) + " ms (all)");
-        assertThat(late).hasSize(count).allMatch(millis -> millis >= 0);
+        List<List<Long>> woken = client.call(
+                node -> askAll(count, number -> sleeper(node, number).ask(new Sleeper.Late(), Cluster.PATIENCE)),
+                PATIENCE);
+        assertThat(IntStream.range(0, count).filter(number -> woken.get(number).size() != 1))
+                .as("those that were not woken exactly once")
+                .isEmpty();
+        List<Long> late = woken.stream().map(once -> once.get(0)).sorted().toList();
+        System.out.println("reminders: " + count + " due within " + withinMillis + " ms, kills after " + kills
+                + " ms of that; late by " + late.get(count / 2) + " ms (half), " + late.get(count * 99 / 100)
+                + " ms (99 %), " + late.get(count - 1) + " ms (all)");
+        assertThat(late.get(0)).as("the least lateness").isNotNegative();
     }
 
-    private static void inPortions(int count, java.util.function.IntFunction<Stream<CompletableFuture<Void>>> portion) {
+    /** Spreads the reminders evenly over a time. */
+    private static void sleep(ClusterNode client, int count, long fromMillis, long withinMillis) {
+        client.call(
+                node -> askAll(
+                                count,
+                                number -> sleeper(node, number)
+                                        .once("from " + fromMillis)
+                                        .ask(
+                                                new Sleeper.Sleep(fromMillis + number * withinMillis / count),
+                                                Cluster.PATIENCE))
+                        .size(),
+                PATIENCE);
+    }
+
+    /** Reads the log, as a request would bring a sleeper and its shard into memory. */
+    private static int awaitEvents(Node node, int count) {
+        return node.eventsOf(Sleeper.class)
+                .after(EventOffset.START)
+                .take(count)
+                .runWith(Sink.fold(0, (seen, event) -> seen + 1), node.system())
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static EntityRef<Sleeper> sleeper(Node node, int number) {
+        return node.entity(Sleeper.class, "s" + number);
+    }
+
+    private static <R> List<R> askAll(int count, IntFunction<CompletionStage<R>> ask) {
+        List<R> answers = new ArrayList<>();
         for (int from = 0; from < count; from += AT_ONCE) {
-            portion.apply(from).toList().forEach(CompletableFuture::join);
-        }
-    }
-
-    private static int woken(Node node, int count) {
-        return lateness(node, count).size();
-    }
-
-    /** By how much each reminder was late, in order. */
-    private static List<Long> lateness(Node node, int count) {
-        List<Long> all = new ArrayList<>();
-        for (int from = 0; from < count; from += AT_ONCE) {
-            List<CompletableFuture<List<Long>>> asked = IntStream.range(from, Math.min(count, from + AT_ONCE))
-                    .mapToObj(number -> node.entity(Sleeper.class, "s" + number)
-                            .ask(new Sleeper.Late())
-                            .toCompletableFuture())
+            List<CompletableFuture<R>> asked = IntStream.range(from, Math.min(count, from + AT_ONCE))
+                    .mapToObj(number -> ask.apply(number).toCompletableFuture())
                     .toList();
-            asked.forEach(answer -> all.addAll(answer.join()));
+            asked.forEach(answer -> answers.add(answer.join()));
         }
-        all.sort(null);
-        return all;
+        return answers;
     }
 }

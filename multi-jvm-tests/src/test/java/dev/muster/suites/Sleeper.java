@@ -2,7 +2,7 @@ package dev.muster.suites;
 
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 final class Sleeper extends EventSourcedEntity<Sleeper, List<Long>, Sleeper.Woken> {
     record Woken(long lateMillis) {}
 
-    record Sleep(long millis) implements Request<Sleeper, Void> {}
+    record Sleep(long untilMillis) implements Request<Sleeper, Void> {}
 
     record Wake(long dueMillis) implements Request<Sleeper, Void> {}
 
@@ -21,10 +21,7 @@ final class Sleeper extends EventSourcedEntity<Sleeper, List<Long>, Sleeper.Woke
         on(
                 Sleep.class,
                 sleep -> persist()
-                        .remind(
-                                "wake",
-                                Duration.ofMillis(sleep.millis()),
-                                new Wake(now().toEpochMilli() + sleep.millis()))
+                        .remindAt("wake", Instant.ofEpochMilli(sleep.untilMillis()), new Wake(sleep.untilMillis()))
                         .thenDone());
         on(
                 Wake.class,

@@ -28,13 +28,10 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Has consumers make two views of what is in {@link Purse}s: rows in an SQL database, and entities. The database is a file of SQLite, or that of {@value
- * #URL}, for example {@code jdbc:postgresql://127.0.0.1:5432/postgres?user=muster}.
+ * Has consumers make two views of what is in {@link Purse}s: rows in an SQL database, and entities. The database is a file of SQLite, unless the test
+ * {@linkplain #keepIn says otherwise}.
  */
 final class Views implements NodeSetup {
-    /** Another database, for the nodes and for the test. */
-    static final String URL = "muster.test.database";
-
     /** Tells the tables of one test from those of others. */
     static final String NAME = "muster.test.views";
 
@@ -58,6 +55,13 @@ final class Views implements NodeSetup {
                             .thenDone());
             on(Get.class, get -> reply(state()));
         }
+    }
+
+    /** Has the rows kept in a database that the test has started; the nodes find its URL in a file. */
+    static void keepIn(String url, String name) throws SQLException, IOException {
+        Files.createDirectories(FOLDER);
+        Files.writeString(FOLDER.resolve(name + ".url"), url);
+        clear(name);
     }
 
     /** Removes what an earlier run has left, and makes the tables. */
@@ -108,9 +112,15 @@ final class Views implements NodeSetup {
     }
 
     private static Connection connect(String name) throws SQLException {
-        String url = System.getProperty(URL);
-        return DriverManager.getConnection(
-                url == null ? "jdbc:sqlite:" + FOLDER.resolve(name) + "?busy_timeout=60000" : url);
+        Path url = FOLDER.resolve(name + ".url");
+        try {
+            return DriverManager.getConnection(
+                    Files.exists(url)
+                            ? Files.readString(url)
+                            : "jdbc:sqlite:" + FOLDER.resolve(name) + "?busy_timeout=60000");
+        } catch (IOException unreadable) {
+            throw new SQLException(unreadable);
+        }
     }
 
     /**

@@ -1,0 +1,52 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** As {@link ConsumersIT}, into a PostgreSQL of its own. Skipped where its programs are not installed. */
+@Tag("chaos")
+class ConsumersOnPostgresIT {
+    private static Postgres server;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws IOException, InterruptedException, SQLException {
+        server = new Postgres(folder);
+        server.start();
+        Views.keepIn(server.url(), "postgres");
+    }
+
+    @AfterAll
+    static void stop() throws IOException, InterruptedException {
+        if (server != null) {
+            server.stop();
+        }
+    }
+
+    @Test
+    @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=postgres")
+    void views_are_right_however_often_their_nodes_are_killed(Cluster cluster) throws SQLException {
+        ConsumersIT.requireRightViewsAfterRandomKills(cluster, 5);
+
+        try (Connection connection = DriverManager.getConnection(server.url());
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT count(*), version() FROM moves_postgres")) {
+            row.next();
+            System.out.println("consumers: " + row.getLong(1) + " rows in " + row.getString(2));
+            assertThat(row.getLong(1)).isPositive();
+        }
+    }
+}
