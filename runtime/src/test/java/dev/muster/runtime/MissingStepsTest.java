@@ -1,0 +1,74 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.release.Releases;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+class MissingStepsTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    static final class Trip extends Workflow<Trip, Trip.Plan> {
+        record Plan() {}
+
+        record Approve() implements Request<Trip, Void> {}
+
+        Trip(String name) {
+            waitFor(name, Approve.class);
+        }
+    }
+
+    @Test
+    void a_node_names_the_steps_that_it_has_lost_before_any_workflow_is_in_memory(@TempDir Path data) {
+        try (Node node = start(data, "approval")) {
+            node.entity(Trip.class, "t").await(Trip.start(new Trip.Plan()));
+        }
+        Queue<String> lines = new ConcurrentLinkedQueue<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        appender.start();
+        Logger log = (Logger) LoggerFactory.getLogger(Releases.class);
+        log.setLevel(Level.WARN);
+        log.addAppender(appender);
+
+        try (Node node = start(data, "consent")) {
+            await().atMost(PATIENCE).until(() -> !lines.isEmpty());
+
+            assertThat(lines).singleElement().asString().contains("Trip", "does not have the steps [approval]");
+            assertThat(node.entity(Trip.class, "t").await(Trip.status()).phase())
+                    .isEqualTo(Phase.STUCK);
+        } finally {
+            log.detachAppender(appender);
+            log.setLevel(null);
+        }
+    }
+
+    private static Node start(Path data, String step) {
+        return Node.named("demo")
+                .data(data)
+                .entity(
+                        Trip.class,
+                        () -> new Trip(step),
+                        EntitySettings.defaults().withAskTimeout(PATIENCE))
+                .start();
+    }
+}
