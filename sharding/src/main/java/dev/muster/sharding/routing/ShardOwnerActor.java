@@ -163,6 +163,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public void postStop() {
         path.stops(host);
+        path.stopped();
         host.end();
         carryOut(ownership.stopped());
     }

@@ -245,7 +245,6 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
         act(() -> {
             if (host == stopping) {
                 host = null;
-                endHandOff(Step.Result.SUCCESS);
                 awaited = List.of();
             }
             return route.released(region.node().self(), stopping.epoch(), System.nanoTime());
@@ -336,6 +335,11 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
         } else if (handOffBeganNanos == NEVER) {
             handOffBeganNanos = System.nanoTime();
         }
+    }
+
+    /** The last entity has left, and the owner actor has ended. */
+    void stopped() {
+        endHandOff(Step.Result.SUCCESS);
     }
 
     private void endHandOff(Step.Result result) {
