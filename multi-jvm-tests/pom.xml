@@ -35,9 +35,27 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-faults</artifactId>
     </dependency>
+    <!-- For ApiTest, as is the starter. -->
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-micrometer</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-spring-boot-starter</artifactId>
+      <version>${revision}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.assertj</groupId>

@@ -2,16 +2,13 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Comparator;
-import dev.muster.testkit.ClusterEvent;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterEvent;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.NodeSetup;
@@ -20,7 +17,10 @@ import dev.muster.testkit.history.Event;
 import dev.muster.testkit.history.History;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,13 +62,21 @@ class RememberedIT {
 
         awaitAll(cluster);
         long backNanos = System.nanoTime();
-        cluster.await("a sign of life of each", Cluster.PATIENCE, () -> cluster.events().stream()
-                .filter(event -> event.nanos() - backNanos > 0)
-                .flatMap(event -> event.as(Event.Effect.class).stream())
-                .map(Event.Effect::entity).distinct().count() == SENTRIES.size());
+        cluster.await(
+                "a sign of life of each",
+                Cluster.PATIENCE,
+                () -> cluster.events().stream()
+                                .filter(event -> event.nanos() - backNanos > 0)
+                                .flatMap(event -> event.as(Event.Effect.class).stream())
+                                .map(Event.Effect::entity)
+                                .distinct()
+                                .count()
+                        == SENTRIES.size());
         Map<String, Long> lastSigns = new HashMap<>();
         long longestNanos = 0;
-        for (ClusterEvent event : cluster.events().stream().sorted(Comparator.comparing(ClusterEvent::nanos)).toList()) {
+        for (ClusterEvent event : cluster.events().stream()
+                .sorted(Comparator.comparing(ClusterEvent::nanos))
+                .toList()) {
             if (event.value() instanceof Event.Effect sign) {
                 Long before = lastSigns.put(sign.entity(), event.nanos());
                 if (before != null && event.nanos() - leavesNanos > 0) {
@@ -81,7 +89,9 @@ class RememberedIT {
 
     private static void post(Cluster cluster) {
         cluster.awaitAllUp();
-        cluster.node("n1").run(node -> SENTRIES.forEach(name -> node.entity(Sentry.class, name).await(new Sentry.Begin())));
+        cluster.node("n1")
+                .run(node ->
+                        SENTRIES.forEach(name -> node.entity(Sentry.class, name).await(new Sentry.Begin())));
         awaitAll(cluster);
     }
 
