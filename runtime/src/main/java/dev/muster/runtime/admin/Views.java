@@ -106,7 +106,7 @@ public final class Views {
     private static List<ShardRow> hosted(EntityType<?> type, List<ShardView> shards) {
         String name = type.name();
         return shards.stream()
-                .filter(shard -> shard.epoch() != 0)
+                .filter(shard -> shard.epoch() != 0 || shard.handingOff() != null)
                 .map(shard -> shard(name, shard))
                 .toList();
     }
