@@ -148,6 +148,10 @@ final class NodeParts {
                 system.settings().config().getBoolean("muster.keep-rollback"));
         awaitLease();
         awaitDurableKeys();
+        if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()) {
+            throw new StartFailure(
+                    "this node has stopped while it started, perhaps as its cluster went on without it; start it again");
+        }
         crdts.catchUp(Level.MAJORITY, CATCH_UP_LIMIT).whenComplete((done, late) -> caughtUp.complete(null));
     }
 

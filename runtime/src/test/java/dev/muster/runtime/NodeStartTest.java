@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.MembershipEvent;
 import dev.muster.runtime.health.Readiness;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -20,7 +21,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +46,21 @@ class NodeStartTest {
     @AfterEach
     void stop() {
         seed.close();
+    }
+
+    @Test
+    void a_node_that_stops_as_soon_as_it_is_up_has_not_started() {
+        Node.Builder doomed = Node.named("doomed")
+                .web(
+                        0,
+                        (node, routes) -> node.membership().subscribe(event -> {
+                            if (event instanceof MembershipEvent.Up) {
+                                CompletionStage<?> unused = CoordinatedShutdown.get(node.system())
+                                        .runAll(CoordinatedShutdown.clusterDowningReason());
+                            }
+                        }));
+
+        assertThatThrownBy(doomed::start).isInstanceOf(StartFailure.class).hasMessageContaining("start it again");
     }
 
     @Test
