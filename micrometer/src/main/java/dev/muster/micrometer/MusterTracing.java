@@ -7,7 +7,7 @@ import io.micrometer.observation.ObservationRegistry;
 
 /**
  * Lets traces go on through entities. What is asked or told within an observation becomes a part of it, on whichever node it is handled, and so do the
- * writes, messages, reminders and steps of workflows that it leads to. A node begins no trace itself. Thread safe.
+ * writes, messages, reminders and steps of workflows that it leads to. A node begins no trace itself, and continues none that is not sampled. Thread safe.
  *
  * <pre>{@code
  * MusterTracing.start(node, observationRegistry);

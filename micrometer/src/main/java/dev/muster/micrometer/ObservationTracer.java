@@ -8,6 +8,7 @@ import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;
 import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
+import io.micrometer.tracing.handler.TracingObservationHandler.TracingContext;
 import org.jspecify.annotations.Nullable;
 
 /** Makes an observation of each step. The registry's handlers make spans of them, and write and read the headers. Thread safe. */
@@ -18,16 +19,25 @@ final class ObservationTracer implements Tracer {
 
     private final ObservationRegistry registry;
     private final String node;
+    /** Loaded at once, so that it is the start that fails without Micrometer Tracing, and no ask. */
+    private final Class<TracingContext> tracingKey = TracingContext.class;
 
     ObservationTracer(ObservationRegistry registry, String node) {
         this.registry = registry;
         this.node = node;
     }
 
+    /** Spans of a trace that is not sampled would cost as much as others, for nobody. */
     @Override
     public boolean isInTrace() {
         Observation current = registry.getCurrentObservation();
-        return current != null && !current.isNoop();
+        if (current == null || current.isNoop()) {
+            return false;
+        }
+        TracingContext tracing = current.getContextView().get(tracingKey);
+        return tracing == null
+                || tracing.getSpan() == null
+                || !Boolean.FALSE.equals(tracing.getSpan().context().sampled());
     }
 
     @Override

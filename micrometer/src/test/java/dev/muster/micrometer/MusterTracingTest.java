@@ -17,11 +17,14 @@ import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
 import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.sdk.trace.data.SpanData;
+import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MusterTracingTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Traces TRACES = new Traces();
+    private static final Traces TRACES = new Traces(Sampler.alwaysOn());
     private static final AtomicInteger IDS = new AtomicInteger();
 
     private static Node here;
@@ -179,6 +182,20 @@ class MusterTracingTest {
         purse.await(new Add(1));
 
         assertThat(TRACES.all()).noneMatch(span -> purse.id().equals(attribute(span, "muster.entity.id")));
+    }
+
+    @Test
+    void a_trace_that_is_not_sampled_makes_no_observation(@TempDir Path data) {
+        Traces unsampled = new Traces(Sampler.alwaysOff());
+        List<String> begun = new CopyOnWriteArrayList<>();
+        unsampled.registry().observationConfig().observationPredicate((name, context) -> begun.add(name));
+        try (Node node = builder(data).start()) {
+            MusterTracing.start(node, unsampled.registry());
+
+            unsampled.begin(() -> node.entity(Purse.class, "a").await(new Add(5)));
+        }
+
+        assertThat(begun).containsExactly("root");
     }
 
     @Test

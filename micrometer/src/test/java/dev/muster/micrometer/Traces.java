@@ -17,6 +17,7 @@ import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -27,8 +28,9 @@ final class Traces {
     private final InMemorySpanExporter exporter = InMemorySpanExporter.create();
     private final ObservationRegistry registry = ObservationRegistry.create();
 
-    Traces() {
+    Traces(Sampler sampler) {
         Tracer otel = SdkTracerProvider.builder()
+                .setSampler(sampler)
                 .addSpanProcessor(SimpleSpanProcessor.create(exporter))
                 .build()
                 .get("test");

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes spans of steps. It begins no trace: a step that is not part of one costs next to nothing. Thread safe. */
 public interface Tracer {
-    /** Whether this thread is in a span. */
+    /** Whether this thread is in a span of a trace that is sampled. */
     boolean isInTrace();
 
     /** A span below the one that this thread is in. */
