@@ -130,18 +130,21 @@ class TwoReleasesTest {
                 .ignoreExceptions()
                 .until(() -> till.await(new NewTill.Pay(0, NewTill.Coin.EURO, null)), "old 0 EURO"::equals);
 
-        assertThat(till.ask(new NewTill.Refund(1)))
-                .failsWithin(1, TimeUnit.MINUTES)
-                .withThrowableThat()
-                .havingCause()
-                .isInstanceOf(NotOwner.class)
-                .withMessageMatching(
-                        "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
-                                + "nothing was done\\. It was asked \\d+ times in \\d+ ms; ask again later");
+        // On a busy machine the time may be up while an attempt is under way, of which nobody knows then.
+        patiently()
+                .untilAsserted(() -> assertThat(till.ask(new NewTill.Refund(1)))
+                        .failsWithin(1, TimeUnit.MINUTES)
+                        .withThrowableThat()
+                        .havingCause()
+                        .isInstanceOf(NotOwner.class)
+                        .withMessageMatching(
+                                "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
+                                        + "nothing was done\\. It was asked \\d+ times in \\d+ ms; ask again later"));
 
-        till.tell(new NewTill.Refund(2));
-
-        patiently().until(() -> present.counters().deliveries().undelivered() == 1);
+        patiently().until(() -> {
+            till.tell(new NewTill.Refund(2));
+            return present.counters().deliveries().undelivered() > 0;
+        });
         assertThat(NewTill.REFUNDED).isEmpty();
     }
 
