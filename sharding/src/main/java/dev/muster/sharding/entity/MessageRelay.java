@@ -151,9 +151,11 @@ final class MessageRelay {
                             due.trace(),
                             () -> instance.behavior().receiveAlone(request)));
         } catch (EntityFailure failure) {
-            Thrown thrown = new Thrown(due, System.currentTimeMillis() + FAILED_PAUSE.toMillis());
-            activation.tell(thrown);
-            activation.later(FAILED_PAUSE.dividedBy(2), thrown); // an entity that is down after failures drops it
+            if (instance.mayAct()) { // else it is the lease that has failed
+                Thrown thrown = new Thrown(due, System.currentTimeMillis() + FAILED_PAUSE.toMillis());
+                activation.tell(thrown);
+                activation.later(FAILED_PAUSE.dividedBy(2), thrown); // an entity that is down after failures drops it
+            }
             throw failure;
         }
         if (activation.isWriting()) {
