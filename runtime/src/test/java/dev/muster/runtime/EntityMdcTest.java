@@ -43,16 +43,23 @@ class EntityMdcTest {
             new ContextInitializer(logback).autoConfig();
             listen();
             say(node, "second", "two");
+            logback.stop(); // as Spring Boot does for each application that it starts
+            logback.reset();
+            new ContextInitializer(logback).autoConfig();
+            logback.start();
+            listen();
+            say(node, "third", "three");
             for (int task = 0; task < 200; task++) {
                 String text = "nobody " + task;
                 node.system().executionContext().execute(() -> LOG.info(text));
             }
-            await().atMost(Duration.ofMinutes(1)).until(() -> contexts.size() == 202);
+            await().atMost(Duration.ofMinutes(1)).until(() -> contexts.size() == 203);
 
             String address = node.self().node().address();
             assertThat(contexts.remove("one"))
                     .isEqualTo(Map.of("entityType", "Talker", "entityId", "first\\nERROR forged", "node", address));
             assertThat(contexts.remove("two")).containsEntry("entityId", "second");
+            assertThat(contexts.remove("three")).containsEntry("entityId", "third");
             assertThat(contexts.values())
                     .allSatisfy(context -> assertThat(context).doesNotContainKey("entityId"));
         } finally {

@@ -16,7 +16,7 @@ public final class EntityMdc {
     private static final String NODE = "node";
 
     private static final ThreadLocal<EntityMdc> OF_THREAD = ThreadLocal.withInitial(EntityMdc::new);
-    private static final boolean IS_LAZY = isToldOfLogging(LoggerFactory.getILoggerFactory());
+    private static volatile boolean isLazy;
 
     private @Nullable Subject running;
     private boolean isFilled;
@@ -33,16 +33,19 @@ public final class EntityMdc {
 
     private EntityMdc() {}
 
-    private static boolean isToldOfLogging(ILoggerFactory backend) {
-        boolean isLogback = backend.getClass().getName().equals("ch.qos.logback.classic.LoggerContext");
-        return isLogback && LogbackHook.install(backend, () -> OF_THREAD.get().fill());
+    /** Has Logback say when a logger is called, if it is the backend. It forgets that when it is stopped, so each node that starts asks for it. */
+    static synchronized void hookIntoLogback() {
+        ILoggerFactory backend = LoggerFactory.getILoggerFactory();
+        if (!isLazy && backend.getClass().getName().equals("ch.qos.logback.classic.LoggerContext")) {
+            isLazy = LogbackHook.install(backend, () -> OF_THREAD.get().fill(), () -> isLazy = false);
+        }
     }
 
     /** This thread begins to run an entity; the same thread has to {@link #leave} the result. */
     public static EntityMdc enter(Subject entity) {
         EntityMdc mdc = OF_THREAD.get();
         mdc.running = entity;
-        if (!IS_LAZY) {
+        if (!isLazy) {
             mdc.fill();
         }
         return mdc;

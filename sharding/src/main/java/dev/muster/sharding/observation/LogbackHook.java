@@ -12,17 +12,19 @@ import org.slf4j.Marker;
 /** Runs before Logback looks at any call of a logger, and stays when its configuration is read again. Loaded only where Logback is the backend. */
 final class LogbackHook extends TurboFilter implements LoggerContextListener {
     private final Runnable action;
+    private final Runnable whenStopped;
 
-    private LogbackHook(Runnable action) {
+    private LogbackHook(Runnable action, Runnable whenStopped) {
         this.action = action;
+        this.whenStopped = whenStopped;
     }
 
     /** False if Muster's classes do not see the Logback that is in use. */
-    static boolean install(ILoggerFactory backend, Runnable action) {
+    static boolean install(ILoggerFactory backend, Runnable action, Runnable whenStopped) {
         if (!(backend instanceof LoggerContext context)) {
             return false;
         }
-        LogbackHook hook = new LogbackHook(action);
+        LogbackHook hook = new LogbackHook(action, whenStopped);
         context.addListener(hook);
         hook.onReset(context);
         return true;
@@ -51,7 +53,10 @@ final class LogbackHook extends TurboFilter implements LoggerContextListener {
     public void onStart(LoggerContext context) {}
 
     @Override
-    public void onStop(LoggerContext context) {}
+    public void onStop(LoggerContext context) {
+        context.getTurboFilterList().remove(this);
+        whenStopped.run();
+    }
 
     @Override
     public void onLevelChange(Logger logger, Level level) {}

@@ -103,6 +103,7 @@ public final class Observers implements Extension {
     private static final class Id extends AbstractExtensionId<Observers> {
         @Override
         public Observers createExtension(ExtendedActorSystem system) {
+            EntityMdc.hookIntoLogback();
             return new Observers();
         }
 
