@@ -31,17 +31,17 @@ public record Deletion(List<DotStore> values) {
         CausalContext.Builder first = new CausalContext.Builder();
         CausalContext.Builder removals = new CausalContext.Builder();
         List<Function<Shard, Delta>> whole = new ArrayList<>();
-        long contents = 0;
+        boolean isSmall = values.stream().mapToLong(DotStore::contents).sum() <= Steps.MOST_DOTS;
         for (DotStore value : values) {
-            contents += value.contents();
             Key.Type type = value.key().type();
             if (type.isCounter()) {
                 whole.add(now -> PNCounter.in(now, value.key()).deleted(replica));
-            } else if ((type == Key.Type.REGISTER || type == Key.Type.DISABLE_WINS_FLAG) && value.contents() > 1) {
+            } else if (!isSmall && isContested(value)) {
                 whole.add(now -> now.removed(replica, value.dots()));
             } else {
                 value.forEach(write -> {
-                    boolean isRemoval = type == Key.Type.REMOVE_WINS_SET && RWSet.isRemoval(write.content());
+                    boolean isRemoval =
+                            !isSmall && type == Key.Type.REMOVE_WINS_SET && RWSet.isRemoval(write.content());
                     (isRemoval ? removals : first).add(write.replica(), write.sequence(), write.sequence());
                 });
             }
@@ -51,7 +51,13 @@ public record Deletion(List<DotStore> values) {
             Steps.of(dots.build()).forEach(part -> steps.add(now -> now.removed(replica, part)));
         }
         steps.addAll(whole);
-        return steps.size() > 1 && contents <= Steps.MOST_DOTS ? List.of(now -> now.together(steps)) : steps;
+        return steps.size() > 1 && isSmall ? List.of(now -> now.together(steps)) : steps;
+    }
+
+    /** Whether it is one value, of which a write hides others. */
+    private static boolean isContested(DotStore value) {
+        Key.Type type = value.key().type();
+        return (type == Key.Type.REGISTER || type == Key.Type.DISABLE_WINS_FLAG) && value.contents() > 1;
     }
 
     /** Of the value with this key; of a map, with all that is in it. */
