@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** What an operator asks of the whole cluster, or tells its members, through this node. Calls block for up to {@link Survey#PATIENCE}, twice at most. */
@@ -107,7 +108,11 @@ final class ClusterPages {
         Optional<String> owner;
         List<Missing> missing = List.of();
         try {
-            owner = node.where(type.type(), id).toCompletableFuture().join().map(NodeId::address);
+            owner = node.where(type.type(), id)
+                    .toCompletableFuture()
+                    .orTimeout(Survey.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                    .join()
+                    .map(NodeId::address);
         } catch (CompletionException unknown) {
             Report report = survey.ofAll(question("shards", request).put("shard", shard));
             owner = report.rows().stream()

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.RootActorPath;
@@ -96,6 +97,7 @@ final class Survey {
         return Patterns.ask(actor, AdminJson.bytes(question), PATIENCE)
                 .toCompletableFuture()
                 .thenApply(answer -> AdminJson.read((byte[]) answer))
+                .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS) // that of the ask ends with the actor system
                 .exceptionally(late -> problem("did not answer within " + PATIENCE.toSeconds() + " s"));
     }
 

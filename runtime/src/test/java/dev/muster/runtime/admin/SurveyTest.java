@@ -9,9 +9,12 @@ import dev.muster.runtime.admin.Survey.Missing;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -52,6 +55,24 @@ class SurveyTest {
                         .extracting(Missing::reason)
                         .containsExactly("logs through org.slf4j.helpers.NOPLoggerFactory;"
                                 + " Muster can change levels only with Logback"));
+    }
+
+    @Test
+    void a_question_ends_also_if_its_node_stops_before_the_answer() {
+        Survey survey = member(AdminRoutes.ROLE, question -> List.of());
+        kit.system()
+                .classicSystem()
+                .actorSelection("/system/" + AdminActor.NAME)
+                .tell(PoisonPill.getInstance(), ActorRef.noSender());
+        FutureTask<Survey.Report> report = new FutureTask<>(() -> survey.ofAll(AdminJson.object()));
+        Thread asker = new Thread(report);
+        asker.setDaemon(true);
+        asker.start();
+        await().atMost(Duration.ofMinutes(1)).until(() -> report.isDone() || asker.getState() == Thread.State.WAITING);
+
+        kit.shutdownTestKit();
+
+        assertThat(report).succeedsWithin(Duration.ofMinutes(1));
     }
 
     @Test
