@@ -35,6 +35,8 @@ public final class OrdinaryLines {
                     ".*: The ShardCoordinator was unable to (get an initial|update a distributed) state within .*"),
             // Questions for an owner, which are repeated. An application's own messages show as dead letters.
             Pattern.compile(".*: Dropping \\[\\d+] buffered messages to shard .* during hand off .*"),
+            // A node that has no shards yet, or none any more, is asked which it has.
+            Pattern.compile(".*: Shard region had zero shards to gather metadata from.*"),
             // A connection ends with the node at its other end, or with this one. Failed handshakes are another cause.
             Pattern.compile("\\[outbound connection to .*] Upstream failed, cause: StreamTcpException: .*"),
             // It has been downed, which has been logged.
