@@ -52,7 +52,7 @@ class RememberedIT {
         Checks.singleInstance(history.transcript()).requireValid();
     }
 
-    /** How long they are away is in the timeline. */
+    /** Prints for how long they were away, plus up to 300 ms between two signs. */
     @Test
     void they_come_back_when_their_node_leaves(Cluster cluster) {
         post(cluster);
@@ -84,7 +84,7 @@ class RememberedIT {
                 }
             }
         }
-        cluster.note("longest time without a sign of life: " + longestNanos / 1_000_000 + " ms");
+        System.out.println("longest time without a sign of life: " + longestNanos / 1_000_000 + " ms");
     }
 
     private static void post(Cluster cluster) {
