@@ -34,6 +34,7 @@ class RemindersIT {
 
     @Test
     @Tag("chaos")
+    @ClusterTest(nodes = 3, entities = Sleeper.class, jvmFlags = "-Xmx1500m") // one node may get all of them
     void a_hundred_thousand_come_within_a_minute(Cluster cluster) {
         requireReminders(cluster, 100_000, 60_000);
     }
