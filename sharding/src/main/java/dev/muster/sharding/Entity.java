@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.entity.EntityBehavior;
+import dev.muster.sharding.behavior.EntityBehavior;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

@@ -1,12 +1,12 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.codec.Answer;
-import dev.muster.sharding.codec.Delivery;
-import dev.muster.sharding.codec.ReplyTo;
 import dev.muster.sharding.codec.RoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.Verdict;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.Sent.Kind;
+import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.entity.Addressee;
-import dev.muster.sharding.entity.EntityBehavior;
+import dev.muster.sharding.delivery.EntityName;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;

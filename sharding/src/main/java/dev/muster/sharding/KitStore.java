@@ -1,8 +1,8 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.entity.EntityBehavior;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.codec.RequestKey;
-import dev.muster.sharding.entity.Addressee;
+import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.ledger.LedgerEntry;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
@@ -70,7 +70,7 @@ public final class Persisted<S> {
         return wanting(new Outgoing(0, receiver.name(), receiver.encoded(message), ""));
     }
 
-    /** The same for an entity that knows its messages by a tag: see {@link dev.muster.sharding.entity.TaggedAnswers}. */
+    /** The same for an entity that knows its messages by a tag: see {@link dev.muster.sharding.behavior.TaggedAnswers}. */
     void send(EntityName to, Encoded message, String tag) {
         wanting(new Outgoing(0, to, message, tag));
     }

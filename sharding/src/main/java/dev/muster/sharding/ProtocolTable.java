@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.entity.EntityBehavior;
 import dev.muster.sharding.forms.Forms;
 import dev.muster.sharding.release.RolloutCheck;
 import java.io.IOException;

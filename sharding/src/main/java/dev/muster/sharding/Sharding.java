@@ -1,16 +1,16 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.References;
+import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.entity.Courier;
-import dev.muster.sharding.entity.EntityBehavior;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.entity.Rebuilds;
-import dev.muster.sharding.entity.References;
 import dev.muster.sharding.entity.StoredLedger;
-import dev.muster.sharding.entity.StuckWorkflows;
 import dev.muster.sharding.inspection.StoredTypes;
 import dev.muster.sharding.ledger.RetentionReader;
 import dev.muster.sharding.routing.Region;

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.entity.LateReplies;
+import dev.muster.sharding.behavior.LateReplies;
 import org.jspecify.annotations.Nullable;
 
 /**

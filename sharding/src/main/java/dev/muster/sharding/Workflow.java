@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.entity.Addressee;
+import dev.muster.sharding.behavior.Addressee;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

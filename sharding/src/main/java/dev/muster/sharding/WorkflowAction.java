@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
+import dev.muster.sharding.delivery.EntityName;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;

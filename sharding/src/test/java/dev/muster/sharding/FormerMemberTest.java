@@ -2,10 +2,10 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.entity.Addressee;
+import dev.muster.sharding.delivery.EntityName;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

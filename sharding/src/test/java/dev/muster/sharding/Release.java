@@ -2,20 +2,20 @@ package dev.muster.sharding;
 
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.agenda.AgendaActor;
-import dev.muster.sharding.codec.Delivery;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.References;
 import dev.muster.sharding.codec.MessageLimit;
-import dev.muster.sharding.codec.ReplyTo;
 import dev.muster.sharding.codec.Rollout;
-import dev.muster.sharding.codec.SendKey;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.Abilities;
 import dev.muster.sharding.entity.Courier;
-import dev.muster.sharding.entity.EntityBehavior;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.entity.JournalActor;
 import dev.muster.sharding.entity.LocalEntities;
 import dev.muster.sharding.entity.Rebuilds;
-import dev.muster.sharding.entity.References;
 import dev.muster.sharding.entity.ShardHost;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
@@ -168,7 +168,7 @@ final class Release<E extends Entity<E>> {
         }
 
         @Override
-        public void answer(dev.muster.sharding.codec.Answer given) {
+        public void answer(dev.muster.sharding.delivery.Answer given) {
             throw new AssertionError("no request here has a key");
         }
 

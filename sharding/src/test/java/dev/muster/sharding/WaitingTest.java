@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import dev.muster.sharding.entity.LateReplies;
+import dev.muster.sharding.behavior.LateReplies;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

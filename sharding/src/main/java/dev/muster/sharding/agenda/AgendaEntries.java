@@ -3,7 +3,7 @@ package dev.muster.sharding.agenda;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.codec.WireFields;
+import dev.muster.sharding.delivery.WireFields;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,11 +1,9 @@
 package dev.muster.sharding.codec;
 
 import com.typesafe.config.Config;
-import dev.muster.sharding.UnserializableMessage;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -71,38 +69,6 @@ public final class Protocols implements Extension {
     /** Whether no node has a limit that a message exceeds. */
     public boolean fitsAnywhere(Cbor encoded) {
         return encoded.size() <= Math.min(MessageLimit.LEAST, largestWhole);
-    }
-
-    /**
-     * The request of a delivery as it travels.
-     *
-     * @throws UnserializableMessage when it cannot be encoded
-     */
-    public Encoded encoded(Delivery delivery) {
-        if (delivery.request() instanceof Encoded already) {
-            return already;
-        }
-        TypeProtocol protocol = byName.get(delivery.entityType());
-        if (protocol == null) {
-            throw new UnserializableMessage("this node has no entity type " + delivery.entityType());
-        }
-        return protocol.request(delivery.request());
-    }
-
-    /** The reply to a request as it travels to who takes messages up to a limit; a failure when it cannot be encoded. */
-    public Answer answer(
-            TypeProtocol protocol, Class<?> request, @Nullable Object value, Supplier<MessageLimit> theirs) {
-        try {
-            Cbor encoded = protocol.reply(request, value);
-            if (!fitsAnywhere(encoded)) {
-                String what = "the reply to " + WireNames.readable(request);
-                limit.requireFit(what, encoded);
-                theirs.get().requireFit(what, encoded);
-            }
-            return Answer.success(encoded);
-        } catch (UnserializableMessage unserializable) {
-            return Answer.of(Verdict.UNSERIALIZABLE, String.valueOf(unserializable.getMessage()));
-        }
     }
 
     private static final class Id extends AbstractExtensionId<Protocols> {

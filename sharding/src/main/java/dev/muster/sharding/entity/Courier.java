@@ -1,6 +1,6 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.codec.SendKey;
+import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import java.util.concurrent.CompletionStage;

@@ -2,6 +2,8 @@ package dev.muster.sharding.entity;
 
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.References;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.MessageLimit;
 import dev.muster.sharding.codec.Rollout;

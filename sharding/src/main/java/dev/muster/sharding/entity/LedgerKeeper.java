@@ -1,15 +1,17 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.agenda.Agenda;
-import dev.muster.sharding.codec.Answer;
-import dev.muster.sharding.codec.Delivery;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.codec.RequestKey;
-import dev.muster.sharding.codec.SendKey;
-import dev.muster.sharding.codec.SettledKey;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.Verdict;
 import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.RequestKey;
+import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.delivery.SettledKey;
+import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.Answered;
 import dev.muster.sharding.ledger.Inbox;
 import dev.muster.sharding.ledger.Ledger;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.codec.Delivery;
 import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.Verdict;
 
 /** Answers the requests that an entity does not take. One for each entity type; thread safe. */
 record Refusals(ShardingTallies tallies, Backoffs backoffs) {

@@ -1,8 +1,7 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.Remember;
-import dev.muster.sharding.codec.Delivery;
-import dev.muster.sharding.routing.Gate;
+import dev.muster.sharding.delivery.Delivery;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +14,7 @@ import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 /**
  * The entities of one shard while this node hosts it, from the start of its owner actor to its end. Thread safe.
  *
- * <p>Whoever delivers must have entered the shard's {@link Gate} before finding this host. So once everybody who may have found it has left the gate,
+ * <p>Whoever delivers must have entered the shard's gate before finding this host. So once everybody who may have found it has left the gate,
  * no entity comes into memory any more, and those that are there can be told to leave.
  */
 public final class ShardHost {

@@ -1,6 +1,6 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.codec.Delivery;
+import dev.muster.sharding.delivery.Delivery;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.StateForm.Use;
 import dev.muster.sharding.entity.RecoveryPlan.Found;
 import dev.muster.sharding.ledger.LedgerPart;

@@ -1,5 +1,7 @@
 package dev.muster.sharding.entity;
 
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.TypeProtocol;

@@ -4,10 +4,10 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.entity.Addressee;
+import dev.muster.sharding.delivery.EntityName;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 

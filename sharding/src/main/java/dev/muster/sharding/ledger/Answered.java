@@ -1,7 +1,7 @@
 package dev.muster.sharding.ledger;
 
-import dev.muster.sharding.codec.Answer;
-import dev.muster.sharding.codec.RequestKey;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.RequestKey;
 
 /**
  * A request that was answered, and is not to run again.

@@ -1,7 +1,7 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.codec.RequestKey;
+import dev.muster.sharding.delivery.RequestKey;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;

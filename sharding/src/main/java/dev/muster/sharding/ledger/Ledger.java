@@ -1,10 +1,10 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.codec.Answer;
-import dev.muster.sharding.codec.RequestKey;
-import dev.muster.sharding.codec.SendKey;
-import dev.muster.sharding.codec.SettledKey;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.RequestKey;
+import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.ledger.LedgerEntry.Forgotten;
 import dev.muster.sharding.ledger.LedgerEntry.ForgottenTo;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;

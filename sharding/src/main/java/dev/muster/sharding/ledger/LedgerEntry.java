@@ -1,9 +1,9 @@
 package dev.muster.sharding.ledger;
 
-import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.codec.SendKey;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.observation.TraceContext;
 
 /** What an entity remembers from a write on, beside its state and its answers to callers; or need not remember any more. */

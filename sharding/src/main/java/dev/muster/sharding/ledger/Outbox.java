@@ -1,8 +1,8 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.codec.SendKey;
+import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.ledger.LedgerEntry.Life;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Settled;

@@ -1,8 +1,8 @@
 package dev.muster.sharding.transport;
 
-import dev.muster.sharding.codec.Answer;
-import dev.muster.sharding.codec.Delivery;
 import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.Delivery;
 
 /** One message of a stream. */
 public sealed interface Item {

@@ -5,16 +5,16 @@ import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Delivery;
-import dev.muster.sharding.codec.DeliveryKey;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.ReplyTo;
-import dev.muster.sharding.codec.RequestKey;
-import dev.muster.sharding.codec.SendKey;
-import dev.muster.sharding.codec.SettledKey;
 import dev.muster.sharding.codec.WireCodec;
-import dev.muster.sharding.codec.WireFields;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.DeliveryKey;
+import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.RequestKey;
+import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.delivery.SettledKey;
+import dev.muster.sharding.delivery.WireFields;
 import dev.muster.sharding.observation.TraceContext;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +87,7 @@ public final class ItemFrames {
                     .string(delivery.entityType())
                     .string(delivery.entityId())
                     .varint(delivery.replyTo().number());
-            WireFields.write(protocols.encoded(delivery), out);
+            WireFields.write(delivery.encoded(protocols), out);
             write(delivery.key(), out);
             writeTrace(delivery, out);
         } else if (item instanceof Item.Reply reply) {
@@ -101,7 +101,7 @@ public final class ItemFrames {
         } else if (item instanceof Item.Returned returned) {
             Delivery delivery = returned.delivery();
             out.string(delivery.entityType()).string(delivery.entityId()).string(returned.text());
-            WireFields.write(protocols.encoded(delivery), out);
+            WireFields.write(delivery.encoded(protocols), out);
             writeTrace(delivery, out);
         }
         return new Cbor(out.toBytes());

@@ -2,9 +2,9 @@ package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.Delivery;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.MessageLimit;
+import dev.muster.sharding.delivery.Delivery;
 import org.jspecify.annotations.Nullable;
 
 /** How large messages another node takes, and whether in pieces. Thread safe. */

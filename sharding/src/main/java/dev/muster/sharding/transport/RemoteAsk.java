@@ -1,12 +1,12 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.codec.Answer;
-import dev.muster.sharding.codec.Delivery;
 import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.ReplyTo;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.Verdict;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,7 @@ public final class RemoteAsk implements ReplyTo {
     @Override
     public void reply(Class<?> request, @Nullable Object value) {
         if (isAnswered.compareAndSet(false, true)) {
-            back.answer(number, protocols.answer(protocol, request, value, back::limit));
+            back.answer(number, Answer.reply(protocols, protocol, request, value, back::limit));
         }
     }
 

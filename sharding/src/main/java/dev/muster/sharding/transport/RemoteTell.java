@@ -1,8 +1,8 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.codec.Delivery;
-import dev.muster.sharding.codec.Told;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.Told;
 
 /** Stands for whoever on another node tells something. Thread safe. */
 final class RemoteTell implements Told {

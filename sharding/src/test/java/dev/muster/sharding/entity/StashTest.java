@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Delivery;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.ReplyTo;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.EntityInstance.Piped;
 import dev.muster.sharding.entity.RunningTimers.Fired;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ class StashTest {
         public void reply(Class<?> request, @Nullable Object value) {}
 
         @Override
-        public void answer(dev.muster.sharding.codec.Answer answer) {}
+        public void answer(dev.muster.sharding.delivery.Answer answer) {}
 
         @Override
         public void fail(Verdict verdict, String text) {}

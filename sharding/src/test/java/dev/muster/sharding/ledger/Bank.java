@@ -1,8 +1,8 @@
 package dev.muster.sharding.ledger;
 
-import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.workflow.Awaited;
 import dev.muster.sharding.workflow.Phase;
 import dev.muster.sharding.workflow.Progress;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.ledger;
 
-import dev.muster.sharding.codec.Answer;
+import dev.muster.sharding.delivery.Answer;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package dev.muster.sharding.ledger;
 
-import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.codec.SendKey;
-import dev.muster.sharding.codec.SettledKey;
-import dev.muster.sharding.codec.Verdict;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.delivery.SettledKey;
+import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.Business.Letter;
 import dev.muster.sharding.ledger.LedgerEntry.ForgottenTo;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;

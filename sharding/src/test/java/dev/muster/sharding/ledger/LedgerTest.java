@@ -3,12 +3,12 @@ package dev.muster.sharding.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.EntityName;
-import dev.muster.sharding.codec.RequestKey;
-import dev.muster.sharding.codec.SendKey;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.delivery.RequestKey;
+import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Settled;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.ledger;
 
-import dev.muster.sharding.codec.Answer;
 import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.delivery.Answer;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Delivery;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.ReplyTo;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.ReplyTo;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

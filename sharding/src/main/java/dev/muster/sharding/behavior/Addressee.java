@@ -1,0 +1,19 @@
+package dev.muster.sharding.behavior;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.delivery.EntityName;
+
+/** A reference to an entity, for messages to it that are stored before they are sent. */
+public interface Addressee {
+    /** Which entity. */
+    EntityName name();
+
+    /**
+     * A request to it, as it is stored.
+     *
+     * @throws IllegalArgumentException when the entity stores nothing, so that it could not know what it has handled
+     * @throws UnserializableMessage when the entity has no such request, or it cannot be encoded
+     */
+    Encoded encoded(Object request);
+}

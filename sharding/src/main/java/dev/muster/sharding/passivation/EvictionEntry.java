@@ -1,0 +1,34 @@
+package dev.muster.sharding.passivation;
+
+/**
+ * What {@link Passivation} knew of one resident when it looked last. Whoever reports that a resident has arrived gets its entry, and passes it when
+ * the resident leaves.
+ *
+ * @param <T> the resident
+ */
+public final class EvictionEntry<T extends Resident> {
+    final T resident;
+    /** Decides between residents that are otherwise equal: who came first goes first. */
+    final long number;
+
+    /** It has neither left nor been named, or it was taken back. */
+    boolean isStaying = true;
+
+    long knownUseNanos;
+    int knownUses;
+    /** The known uses, later ones weighing more. */
+    double weight;
+
+    int positionByUse;
+    int positionByWeight;
+
+    EvictionEntry(T resident, long number) {
+        this.resident = resident;
+        this.number = number;
+    }
+
+    /** The resident that the entry is about. */
+    public T resident() {
+        return resident;
+    }
+}
