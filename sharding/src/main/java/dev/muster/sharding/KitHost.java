@@ -2,6 +2,7 @@ package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LateReplies;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PutOff;
 import dev.muster.sharding.behavior.References;
@@ -13,7 +14,6 @@ import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
 import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.delivery.Verdict;
-import dev.muster.sharding.entity.LedgerKeeper;
 import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.ledger.Retention;
 import dev.muster.sharding.observation.TraceContext;

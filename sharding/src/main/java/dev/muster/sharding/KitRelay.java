@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
@@ -8,7 +9,6 @@ import dev.muster.sharding.codec.RoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.EntityName;
-import dev.muster.sharding.entity.LedgerKeeper;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
 import dev.muster.sharding.ledger.Outbox;

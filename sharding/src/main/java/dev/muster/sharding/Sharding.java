@@ -9,14 +9,14 @@ import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.entity.Courier;
 import dev.muster.sharding.entity.Hosting;
-import dev.muster.sharding.entity.Rebuilds;
-import dev.muster.sharding.entity.StoredLedger;
 import dev.muster.sharding.inspection.StoredTypes;
 import dev.muster.sharding.ledger.RetentionReader;
 import dev.muster.sharding.routing.Region;
 import dev.muster.sharding.routing.ShardedRef;
 import dev.muster.sharding.routing.ShardingNode;
 import dev.muster.sharding.routing.StoredMessages;
+import dev.muster.sharding.storage.Rebuilds;
+import dev.muster.sharding.storage.StoredLedger;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -231,7 +231,7 @@ public final class Sharding implements AutoCloseable {
      * @throws UnserializableMessage when it is no event of that type
      */
     public Object storedEvent(Class<?> type, Object stored) {
-        return region(regions, type).hosting().eventIn(stored);
+        return region(regions, type).hosting().storage().eventIn(stored);
     }
 
     /** Whether what a journal has stored for an entity is an event, and not what the entity has to remember beside its events. */

@@ -9,12 +9,13 @@ import dev.muster.sharding.behavior.Fatal;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.entity.EntityInstance.EntityFailure;
 import dev.muster.sharding.entity.MessageRelay.Unanswered;
-import dev.muster.sharding.entity.Storage.News;
-import dev.muster.sharding.entity.Storage.Result;
 import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.passivation.EvictionEntry;
 import dev.muster.sharding.passivation.Passivation;
 import dev.muster.sharding.passivation.Resident;
+import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.storage.Storage.News;
+import dev.muster.sharding.storage.Storage.Result;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +43,7 @@ import org.slf4j.Logger;
  *
  * <p>The methods that any thread may call say so; the rest belongs to the thread that runs it.
  */
-public final class Activation extends Worker implements Resident {
+public final class Activation extends Worker implements Resident, Storage.Client {
     private static final Logger LOG = OneLineLogger.of(Activation.class);
 
     private final ShardHost shard;
@@ -111,8 +112,8 @@ public final class Activation extends Worker implements Resident {
         return entities.node();
     }
 
-    /** The name of this entity for people. */
-    String label() {
+    @Override
+    public String label() {
         return entities.hosting().typeName() + " [" + id + "]";
     }
 
@@ -309,7 +310,7 @@ public final class Activation extends Worker implements Resident {
     private @Nullable Throwable restore(String trace) {
         EntityInstance instance;
         try {
-            storage = shard.storageFor(this);
+            storage = entities.storageFor(this, shard.ownerActor());
             instance = new EntityInstance(this, entities, storage);
         } catch (Throwable broken) { // whatever the user's constructor throws
             return failed(Fatal.survived(broken));

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PutOff;
 import dev.muster.sharding.codec.Encoded;
@@ -15,11 +16,11 @@ import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.MessageRelay.Unanswered;
 import dev.muster.sharding.entity.RunningTimers.Fired;
-import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.observation.Activity;
 import dev.muster.sharding.observation.Step.Result;
 import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.observation.TypeObserver;
+import dev.muster.sharding.storage.Storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -38,7 +39,7 @@ import org.slf4j.Logger;
  *
  * <p>Not thread safe: the entity's activation owns it.
  */
-final class EntityInstance implements Output.Handler {
+final class EntityInstance implements Output.Handler, Storage.Instance {
     private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
     /** How long what an entity tells itself waits when its node has no lease. */
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -95,39 +96,26 @@ final class EntityInstance implements Output.Handler {
         this.tallies = entities.tallies();
         this.lease = entities.lease();
         this.observer = entities.observer();
-        this.behavior = hosting.behaviors().get();
-        behavior.open(activation.entityId(), hosting.references());
+        this.behavior = hosting.open(activation.entityId());
     }
 
-    EntityBehavior behavior() {
+    @Override
+    public EntityBehavior behavior() {
         return behavior;
     }
 
-    /** What it remembers beside its state; null if it never had anything. */
-    @Nullable
-    LedgerKeeper keeper() {
+    @Override
+    public @Nullable LedgerKeeper keeper() {
         return relay == null ? null : relay.keeper();
     }
 
-    /** Takes what is stored of that. */
-    void remember(LedgerPart stored) {
-        if (!stored.isEmpty()) {
-            keeping().add(stored);
-        }
-    }
-
-    /** Nothing of that is stored any more, or it is read anew. */
-    void forgetLedger() {
+    @Override
+    public void forgetLedger() {
         relay = null;
     }
 
-    /** Another entity had this id, and was erased. */
-    void livesAgain() {
-        keeping().livesAgain(hosting.references().now());
-    }
-
-    /** The same as {@link #keeper}, which is made if there is none. */
-    LedgerKeeper keeping() {
+    @Override
+    public LedgerKeeper keeping() {
         return relaying().keeper();
     }
 

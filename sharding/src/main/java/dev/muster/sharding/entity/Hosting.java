@@ -11,6 +11,8 @@ import dev.muster.sharding.codec.SizeEstimate;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.storage.Rebuilds;
+import dev.muster.sharding.storage.TypeStorage;
 import java.util.function.Supplier;
 
 /**
@@ -41,22 +43,16 @@ public record Hosting(
         return protocol.name();
     }
 
-    /** Under which name an entity of the type is stored. */
-    String persistenceIdOf(String entityId) {
-        return typeName() + "|" + entityId;
+    /** The behavior of a new instance of an entity, which has no stored state yet. */
+    public EntityBehavior open(String entityId) {
+        EntityBehavior behavior = behaviors.get();
+        behavior.open(entityId, references);
+        return behavior;
     }
 
-    /**
-     * The event in what a journal has stored.
-     *
-     * @throws UnserializableMessage when it is no event of this type
-     */
-    public Object eventIn(Object stored) {
-        if (stored instanceof StoredEvent event) {
-            return protocol.event(event.event());
-        }
-        throw new UnserializableMessage(
-                "the journal has a " + stored.getClass().getName() + " as an event of " + typeName());
+    /** How they are stored. */
+    public TypeStorage storage() {
+        return new TypeStorage(protocol, rollout, settings.snapshots(), rebuilds);
     }
 
     /**

@@ -8,16 +8,17 @@ import dev.muster.sharding.observation.TypeObserver;
 import dev.muster.sharding.passivation.EvictionEntry;
 import dev.muster.sharding.passivation.Passivation;
 import dev.muster.sharding.passivation.PassivationLimits;
+import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.storage.TypeStorage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Cancellable;
-import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
-import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.slf4j.Logger;
 
 /** The entities of one type that live on this node: who has to make room, who has failed of late, and what all of them use. Thread safe. */
@@ -29,6 +30,7 @@ public final class LocalEntities {
 
     private final ActorSystem system;
     private final Hosting hosting;
+    private final TypeStorage storage;
     private final NodeLease lease;
     private final String node;
     private final TypeObserver observer;
@@ -46,6 +48,7 @@ public final class LocalEntities {
         this.observer = Observers.of(system).ofType(hosting.typeName());
         this.system = system;
         this.hosting = hosting;
+        this.storage = hosting.storage();
         this.lease = lease;
         this.tallies = ShardingTallies.of(system);
         this.mostWaiting = Math.max(MOST_WAITING, hosting.settings().heldMessages());
@@ -79,14 +82,9 @@ public final class LocalEntities {
         return tallies;
     }
 
-    /**
-     * Where entities store their state as a whole.
-     *
-     * @throws IllegalArgumentException when the actor system has no durable state store
-     */
-    @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
-    DurableStateUpdateStore<Object> states() {
-        return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
+    /** Where an entity keeps what it decides to keep. */
+    Storage storageFor(Activation activation, ActorRef ownerActor) {
+        return storage.open(activation, ownerActor, system);
     }
 
     /** What runs the entities. */

@@ -5,6 +5,7 @@ import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.agenda.Agenda;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.delivery.Answer;

@@ -1,7 +1,8 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.entity.Storage.News;
-import dev.muster.sharding.entity.Storage.Result;
+import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.storage.Storage.News;
+import dev.muster.sharding.storage.Storage.Result;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;

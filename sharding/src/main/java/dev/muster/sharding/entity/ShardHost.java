@@ -150,15 +150,6 @@ public final class ShardHost {
         return activation == null ? "" : activation.progress();
     }
 
-    /** Where an entity keeps what it decides to keep. */
-    Storage storageFor(Activation activation) {
-        Hosting hosting = entities.hosting();
-        if (hosting.protocol().isEventSourced()) {
-            return new EventStorage(activation, hosting, ownerActor);
-        }
-        return hosting.protocol().isDurable() ? new StateStorage(activation, hosting, entities.states()) : Storage.NONE;
-    }
-
     /** The names of those in memory, for people. */
     List<String> labels() {
         return activations.values().stream().map(Activation::label).sorted().toList();

@@ -32,7 +32,7 @@ abstract class Worker extends Mailbox implements Runnable, EntityMdc.Subject {
     abstract void closed();
 
     /** Takes a message, from any thread; false when its mailbox is closed. */
-    final boolean tell(Object message) {
+    public final boolean tell(Object message) {
         Put put = put(message);
         if (put == Put.FIRST) {
             executor.execute(this);

@@ -1,12 +1,14 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.storage.Storage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

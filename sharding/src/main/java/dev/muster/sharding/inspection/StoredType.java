@@ -6,9 +6,9 @@ import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.entity.Hosting;
-import dev.muster.sharding.entity.StateRebuild;
-import dev.muster.sharding.entity.StoredEvent;
-import dev.muster.sharding.entity.StoredState;
+import dev.muster.sharding.storage.StateRebuild;
+import dev.muster.sharding.storage.StoredEvent;
+import dev.muster.sharding.storage.StoredState;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -93,7 +93,8 @@ public final class StoredType {
      * @param snapshots gives the newest that is stored under an id
      */
     public Rebuilt rebuild(String id, Function<String, Optional<SelectedSnapshot>> snapshots, Events events) {
-        StateRebuild.Result result = StateRebuild.of(hosting, id, snapshots, events::replay);
+        StateRebuild.Result result =
+                StateRebuild.of(hosting.storage(), id, () -> hosting.open(id), snapshots, events::replay);
         Object state = result.state();
         try {
             JsonNode json = state == null ? null : value(protocol.state(state)).json();

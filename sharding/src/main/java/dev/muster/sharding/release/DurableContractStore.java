@@ -2,14 +2,13 @@ package dev.muster.sharding.release;
 
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.entity.StoredState;
+import dev.muster.sharding.storage.StoredState;
+import dev.muster.sharding.storage.TypeStorage;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
-import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 
 /** Keeps the contract where entities keep their states, under a name that none of them can have. Thread safe. */
 final class DurableContractStore implements ContractStore {
@@ -22,15 +21,10 @@ final class DurableContractStore implements ContractStore {
         this.system = system;
     }
 
-    /** Opened by Pekko when it is first asked for. */
-    @SuppressWarnings("unchecked") // there is no other
-    private DurableStateUpdateStore<Object> states() {
-        return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
-    }
-
     @Override
     public CompletionStage<Found> read() {
-        return states().getObject(PERSISTENCE_ID)
+        return TypeStorage.states(system)
+                .getObject(PERSISTENCE_ID)
                 .thenApply(stored -> new Found(
                         stored.revision(),
                         stored.value().map(DurableContractStore::contractIn).orElse(Contract.NONE)));
@@ -39,7 +33,8 @@ final class DurableContractStore implements ContractStore {
     @Override
     public CompletionStage<?> replace(Found found, Contract next) {
         byte[] text = String.join("\n", next.toText()).getBytes(StandardCharsets.UTF_8);
-        return states().upsertObject(
+        return TypeStorage.states(system)
+                .upsertObject(
                         PERSISTENCE_ID, found.revision() + 1, new StoredState(new Encoded(FORM, new Cbor(text))), "");
     }
 

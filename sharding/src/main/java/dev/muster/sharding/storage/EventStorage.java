@@ -1,7 +1,8 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.ledger.LedgerPart;
@@ -19,8 +20,8 @@ import org.slf4j.Logger;
 final class EventStorage implements Storage {
     private static final Logger LOG = OneLineLogger.of(EventStorage.class);
 
-    private final Activation activation;
-    private final Hosting hosting;
+    private final Client entity;
+    private final TypeStorage type;
     private final ActorRef ownerActor;
     private volatile @Nullable ActorRef journal;
     private volatile boolean isClosed;
@@ -34,9 +35,9 @@ final class EventStorage implements Storage {
     /** Up to which sequence number this instance has had events deleted. */
     private long forgottenTo;
 
-    EventStorage(Activation activation, Hosting hosting, ActorRef ownerActor) {
-        this.activation = activation;
-        this.hosting = hosting;
+    EventStorage(Client entity, TypeStorage type, ActorRef ownerActor) {
+        this.entity = entity;
+        this.type = type;
         this.ownerActor = ownerActor;
     }
 
@@ -46,8 +47,8 @@ final class EventStorage implements Storage {
     }
 
     @Override
-    public void read(EntityInstance host) {
-        EventRecovery first = new EventRecovery(this, hosting, host, ownerActor);
+    public void read(Instance host) {
+        EventRecovery first = new EventRecovery(this, type, host, ownerActor);
         recovery = first;
         first.begin();
     }
@@ -57,9 +58,9 @@ final class EventStorage implements Storage {
         List<Envelope> stored = new ArrayList<>(events.size() + 1);
         int bytes = 0;
         for (Object event : events) {
-            Encoded encoded = hosting.rollout().event(hosting.protocol(), event);
+            Encoded encoded = type.rollout().event(type.protocol(), event);
             bytes += encoded.cbor().size();
-            stored.add(new StoredEvent(hosting.typeName(), encoded));
+            stored.add(new StoredEvent(type.protocol().name(), encoded));
         }
         if (!news.isEmpty()) {
             stored.add(new StoredLedger(news));
@@ -71,7 +72,7 @@ final class EventStorage implements Storage {
     }
 
     @Override
-    public void settled(EntityInstance host) {
+    public void settled(Instance host) {
         LedgerKeeper keeper = host.keeper();
         if (eventsSinceSnapshot < Math.max(snapshotEvery(), keeper == null ? 0 : keeper.size())) {
             return;
@@ -105,12 +106,12 @@ final class EventStorage implements Storage {
 
     /** The entity's name, for people. */
     String label() {
-        return activation.label();
+        return entity.label();
     }
 
     /** Under which name the journal has its events. */
     String persistenceId() {
-        return hosting.persistenceIdOf(activation.entityId());
+        return type.persistenceIdOf(entity.entityId());
     }
 
     /** Under which name the snapshot store has those of the present form. */
@@ -130,12 +131,12 @@ final class EventStorage implements Storage {
 
     /** Under which name the snapshot store has those of a place. */
     String snapshotsIn(SnapshotPlace of) {
-        return of.idOf(hosting.typeName(), activation.entityId());
+        return of.idOf(type.protocol().name(), entity.entityId());
     }
 
     /** Whether snapshots of the present form are in the second place only, though no other release needs the first. */
     boolean isElsewhere() {
-        return place != SnapshotPlace.FIRST && !hosting.rollout().isUnderWay();
+        return place != SnapshotPlace.FIRST && !type.rollout().isUnderWay();
     }
 
     /** Once no other release serves, new snapshots go where every release looks. */
@@ -153,26 +154,25 @@ final class EventStorage implements Storage {
 
     /** What snapshots of the present form carry. */
     String mark() {
-        return hosting.protocol().stateForm().mark();
+        return type.protocol().stateForm().mark();
     }
 
     /** The state as a snapshot; null if it cannot be stored. */
     @Nullable
-    StoredState snapshotOf(EntityInstance host) {
+    StoredState snapshotOf(Instance host) {
         LedgerKeeper keeper = host.keeper();
         try {
             return new StoredState(
-                    hosting.protocol().state(host.behavior().state()),
-                    keeper == null ? LedgerPart.NOTHING : keeper.all());
+                    type.protocol().state(host.behavior().state()), keeper == null ? LedgerPart.NOTHING : keeper.all());
         } catch (UnserializableMessage unserializable) {
-            LOG.warn("[{}] goes on without a snapshot: [{}]", activation.label(), unserializable.getMessage());
+            LOG.warn("[{}] goes on without a snapshot: [{}]", entity.label(), unserializable.getMessage());
             return null;
         }
     }
 
     /** After how many events the state is stored. */
     int snapshotEvery() {
-        return hosting.settings().snapshots().every();
+        return type.snapshots().every();
     }
 
     /** The journal actor has chosen a snapshot. */
@@ -189,7 +189,7 @@ final class EventStorage implements Storage {
 
     /** Whether to delete snapshots of other forms, now that there is one of the present form. While two releases serve, the other one needs them. */
     boolean forgetsForeignSnapshots() {
-        boolean forgets = hasForeignSnapshots && !hosting.rollout().isUnderWay();
+        boolean forgets = hasForeignSnapshots && !type.rollout().isUnderWay();
         hasForeignSnapshots &= !forgets;
         return forgets;
     }
@@ -200,9 +200,9 @@ final class EventStorage implements Storage {
      * serve all stay, as the other one may have to make its state of them.
      */
     long forget(long sequenceNr) {
-        long kept = hosting.settings().snapshots().keptEvents();
+        long kept = type.snapshots().keptEvents();
         long to = Lives.within(sequenceNr - kept);
-        if (to <= 0 || to - forgottenTo < kept / 10 || hosting.rollout().isUnderWay()) {
+        if (to <= 0 || to - forgottenTo < kept / 10 || type.rollout().isUnderWay()) {
             return 0;
         }
         forgottenTo = to;
@@ -218,7 +218,7 @@ final class EventStorage implements Storage {
     /** Tells the entity what came of its read or write. */
     void report(Result result, @Nullable Throwable cause) {
         endRecovery();
-        activation.tell(new News(this, result, cause));
+        entity.tell(new News(this, result, cause));
     }
 
     /** Ends a recovery that would hold the shard up. Where the entity lives next, it goes on from the last snapshot. */

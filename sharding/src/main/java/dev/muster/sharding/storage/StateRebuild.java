@@ -1,26 +1,23 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
-import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.codec.StateForm.Use;
-import dev.muster.sharding.entity.RecoveryPlan.Found;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.storage.RecoveryPlan.Found;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
-import scala.Option;
 
 /**
  * The state that an event-sourced entity would recover, by the rules of {@link EventRecovery}, in an instance that is never activated: only its constructor,
  * its upcasts and {@code apply} run. Not thread safe.
  */
 public final class StateRebuild {
-    private final Hosting hosting;
+    private final TypeStorage type;
     private final EntityBehavior behavior;
     private final Object initial;
     private final RecoveryPlan plan;
@@ -49,11 +46,10 @@ public final class StateRebuild {
         long replay(long fromSequenceNr, Consumer<PersistentRepr> into);
     }
 
-    private StateRebuild(Hosting hosting, String id, RecoveryPlan plan) {
-        this.hosting = hosting;
+    private StateRebuild(TypeStorage type, RecoveryPlan plan, EntityBehavior behavior) {
+        this.type = type;
         this.plan = plan;
-        this.behavior = hosting.behaviors().get();
-        behavior.open(id, hosting.references());
+        this.behavior = behavior;
         this.initial = behavior.state();
         this.replayedTo = plan.startsAfter();
         Found start = plan.start();
@@ -66,14 +62,20 @@ public final class StateRebuild {
     /**
      * Makes the state of an entity. Where events are missing it begins anew once, as the owner may just have deleted them for a newer snapshot.
      *
+     * @param instances makes the behavior of a new instance of the entity, and opens it
      * @param snapshots gives the newest that is stored under an id
      */
     public static Result of(
-            Hosting hosting, String id, Function<String, Optional<SelectedSnapshot>> snapshots, Events events) {
-        StateRebuild first = new StateRebuild(hosting, id, RecoveryPlan.of(found(hosting, id, snapshots), false));
+            TypeStorage type,
+            String id,
+            Supplier<EntityBehavior> instances,
+            Function<String, Optional<SelectedSnapshot>> snapshots,
+            Events events) {
+        StateRebuild first =
+                new StateRebuild(type, RecoveryPlan.of(found(type, id, snapshots), false), instances.get());
         Result result = first.run(events);
         return first.lacksEvents
-                ? new StateRebuild(hosting, id, RecoveryPlan.of(found(hosting, id, snapshots), true)).run(events)
+                ? new StateRebuild(type, RecoveryPlan.of(found(type, id, snapshots), true), instances.get()).run(events)
                 : result;
     }
 
@@ -99,7 +101,7 @@ public final class StateRebuild {
         }
         try {
             if (!(stored.payload() instanceof StoredLedger)) {
-                behavior.recover(hosting.eventIn(stored.payload()));
+                behavior.recover(type.eventIn(stored.payload()));
             }
             replayedTo = stored.sequenceNr();
             isEmpty = false;
@@ -126,35 +128,13 @@ public final class StateRebuild {
     }
 
     private static List<Found> found(
-            Hosting hosting, String id, Function<String, Optional<SelectedSnapshot>> snapshots) {
+            TypeStorage type, String id, Function<String, Optional<SelectedSnapshot>> snapshots) {
         List<Found> found = new ArrayList<>();
         for (SnapshotPlace place : SnapshotPlace.values()) {
-            snapshots.apply(place.idOf(hosting.typeName(), id)).ifPresent(snapshot -> {
-                Use use = useOf(hosting, snapshot);
-                Object state = use == Use.NEVER ? null : stateIn(hosting, snapshot);
-                long sequenceNr = snapshot.metadata().sequenceNr();
-                found.add(new Found(place, sequenceNr, state == null ? Use.NEVER : use, state, LedgerPart.NOTHING));
-            });
+            snapshots
+                    .apply(place.idOf(type.protocol().name(), id))
+                    .ifPresent(snapshot -> found.add(type.found(place, snapshot, unreadable -> {})));
         }
         return found;
-    }
-
-    private static Use useOf(Hosting hosting, SelectedSnapshot snapshot) {
-        Option<Object> mark = snapshot.metadata().metadata();
-        return snapshot.snapshot() instanceof StoredState stored
-                ? hosting.protocol()
-                        .stateForm()
-                        .useOf(
-                                stored.state(),
-                                mark.isEmpty() ? null : mark.get().toString())
-                : Use.NEVER;
-    }
-
-    private static @Nullable Object stateIn(Hosting hosting, SelectedSnapshot snapshot) {
-        try {
-            return hosting.protocol().state(((StoredState) snapshot.snapshot()).state());
-        } catch (UnserializableMessage unreadable) {
-            return null;
-        }
     }
 }

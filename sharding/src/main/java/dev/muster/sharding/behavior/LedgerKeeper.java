@@ -1,8 +1,6 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.agenda.Agenda;
-import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
@@ -146,7 +144,7 @@ public final class LedgerKeeper {
     }
 
     /** Takes in hand that a reminder is to come later. */
-    void postpones(Reminder due, long untilMillis) {
+    public void postpones(Reminder due, long untilMillis) {
         inHand = new Postponed(new Reminder(due.name(), untilMillis, due.request(), due.rule(), due.trace()));
     }
 
@@ -166,7 +164,7 @@ public final class LedgerKeeper {
     }
 
     /** Whether one of the entity's messages will never be sent again. */
-    boolean isSettled(SettledKey key) {
+    public boolean isSettled(SettledKey key) {
         return ledger == null || ledger.isSettled(key);
     }
 
@@ -274,7 +272,7 @@ public final class LedgerKeeper {
      *
      * @param triedMillis reminders that were due then have been tried, and do not count
      */
-    long nextWakeMillis(long nowMillis, long triedMillis) {
+    public long nextWakeMillis(long nowMillis, long triedMillis) {
         Reminders reminders = reminders();
         Outbox outbox = outbox();
         long wakeMillis = reminders == null ? Agenda.NEVER : reminders.nextMillisAfter(triedMillis);
@@ -302,7 +300,7 @@ public final class LedgerKeeper {
     }
 
     /** Another entity had this id, and was erased: what others have sent up to now may have been for that one, so they are asked again. */
-    void livesAgain(Instant now) {
+    public void livesAgain(Instant now) {
         long micros = TimeUnit.MILLISECONDS.toMicros(now.plus(CLOCKS_DIFFER).toEpochMilli());
         add(new LedgerPart(0, List.of(), List.of(new ForgottenTo(micros))));
     }
@@ -325,8 +323,7 @@ public final class LedgerKeeper {
     }
 
     /** Those that it has handled; null if it never had one. */
-    @Nullable
-    Inbox inbox() {
+    public @Nullable Inbox inbox() {
         return ledger == null ? null : ledger.inbox();
     }
 
@@ -336,13 +333,12 @@ public final class LedgerKeeper {
     }
 
     /** Why the entity cannot be erased yet, as a clause; null if it can be. */
-    @Nullable
-    String hindrance() {
+    public @Nullable String hindrance() {
         return ledger == null ? null : ledger.hindrance();
     }
 
     /** How much there is to be stored with a state. */
-    int size() {
+    public int size() {
         return ledger == null ? 0 : ledger.size();
     }
 
@@ -352,7 +348,7 @@ public final class LedgerKeeper {
     }
 
     /** The same once what has been begun is written. */
-    LedgerPart allToBe() {
+    public LedgerPart allToBe() {
         if (news.isEmpty()) {
             return all();
         }

@@ -1,4 +1,4 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import dev.muster.sharding.codec.StateForm.Use;
 import dev.muster.sharding.ledger.LedgerPart;

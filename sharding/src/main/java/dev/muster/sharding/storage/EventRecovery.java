@@ -1,12 +1,11 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.codec.StateForm;
 import dev.muster.sharding.codec.StateForm.Use;
-import dev.muster.sharding.entity.RecoveryPlan.Found;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.storage.RecoveryPlan.Found;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.ActorRef;
@@ -30,8 +29,8 @@ final class EventRecovery {
     private static final int MANY = 10_000;
 
     private final EventStorage storage;
-    private final Hosting hosting;
-    private final EntityInstance host;
+    private final TypeStorage type;
+    private final Storage.Instance host;
     private final ActorRef ownerActor;
     private final Runnable beginning = this::begin;
     private volatile boolean isLong;
@@ -49,9 +48,9 @@ final class EventRecovery {
 
     private int eventsSinceSnapshot;
 
-    EventRecovery(EventStorage storage, Hosting hosting, EntityInstance host, ActorRef ownerActor) {
+    EventRecovery(EventStorage storage, TypeStorage type, Storage.Instance host, ActorRef ownerActor) {
         this.storage = storage;
-        this.hosting = hosting;
+        this.type = type;
         this.host = host;
         this.ownerActor = ownerActor;
     }
@@ -59,7 +58,7 @@ final class EventRecovery {
     /** Has a journal actor started for it. */
     void begin() {
         if (isOver) { // while it waited for others
-            hosting.rebuilds().end(beginning);
+            type.rebuilds().end(beginning);
             return;
         }
         ownerActor.tell(new JournalActor.Open(storage, this), ActorRef.noSender());
@@ -69,7 +68,7 @@ final class EventRecovery {
     void end() {
         isOver = true;
         if (isLong) {
-            hosting.rebuilds().end(beginning);
+            type.rebuilds().end(beginning);
         }
     }
 
@@ -105,7 +104,7 @@ final class EventRecovery {
             storage.breakOff();
             return false;
         }
-        return !isLong || hosting.rebuilds().begin(beginning);
+        return !isLong || type.rebuilds().begin(beginning);
     }
 
     RecoveryPlan plan() {
@@ -129,7 +128,7 @@ final class EventRecovery {
     void replay(Envelope stored, long sequenceNr) {
         keepInitial();
         if (stored instanceof StoredEvent event) {
-            host.behavior().recover(hosting.protocol().event(event.event()));
+            host.behavior().recover(type.protocol().event(event.event()));
         } else if (stored instanceof StoredLedger ledger) {
             host.remember(ledger.part());
         }
@@ -150,7 +149,7 @@ final class EventRecovery {
     /** The same amid the events. */
     @Nullable
     StoredState snapshotOnTheWay() {
-        return snapshotAfter(Math.max(MANY, hosting.settings().snapshots().every()));
+        return snapshotAfter(Math.max(MANY, type.snapshots().every()));
     }
 
     /** Whether it can go on, though perhaps events up to {@code sequenceNr} were not replayed. Otherwise it begins anew, or has failed. */
@@ -160,7 +159,7 @@ final class EventRecovery {
             replayedTo = sequenceNr;
             eventsSinceSnapshot = 0;
             restoreInitial();
-            host.livesAgain();
+            host.keeping().livesAgain(host.behavior().now());
         }
         return sequenceNr <= replayedTo || !lacksEvents();
     }
@@ -204,18 +203,9 @@ final class EventRecovery {
     }
 
     private Found found(SelectedSnapshot snapshot) {
-        long sequenceNr = snapshot.metadata().sequenceNr();
-        SnapshotPlace place = storage.placeOf(snapshot.metadata().persistenceId());
-        if (snapshot.snapshot() instanceof StoredState stored) {
-            Object mark = snapshot.metadata().metadata().getOrElse(() -> null);
-            Use use = hosting.protocol().stateForm().useOf(stored.state(), mark == null ? null : mark.toString());
-            try {
-                Object state = use == Use.NEVER ? null : hosting.protocol().state(stored.state());
-                return new Found(place, sequenceNr, use, state, stored.ledger());
-            } catch (UnserializableMessage unreadable) {
-                LOG.warn("[{}] does without a snapshot: [{}]", storage.label(), unreadable.getMessage());
-            }
-        }
-        return new Found(place, sequenceNr, Use.NEVER, null, LedgerPart.NOTHING);
+        return type.found(
+                storage.placeOf(snapshot.metadata().persistenceId()),
+                snapshot,
+                unreadable -> LOG.warn("[{}] does without a snapshot: [{}]", storage.label(), unreadable.getMessage()));
     }
 }

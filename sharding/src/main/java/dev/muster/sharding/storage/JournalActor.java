@@ -1,9 +1,9 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.entity.RecoveryPlan.Found;
-import dev.muster.sharding.entity.Storage.Result;
+import dev.muster.sharding.storage.RecoveryPlan.Found;
+import dev.muster.sharding.storage.Storage.Result;
 import java.util.List;
 import java.util.NoSuchElementException;
 import org.apache.pekko.actor.DeadLetterSuppression;

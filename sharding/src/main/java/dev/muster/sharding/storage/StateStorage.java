@@ -1,4 +1,4 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Encoded;
@@ -21,19 +21,19 @@ final class StateStorage implements Storage {
     private static final Duration LONGEST_READ = Duration.ofSeconds(30);
     private static final Duration LONGEST_WRITE = Duration.ofSeconds(10);
 
-    private final Activation activation;
-    private final Hosting hosting;
+    private final Client entity;
+    private final TypeStorage type;
     private final DurableStateUpdateStore<Object> store;
     private final String persistenceId;
     private long revision;
     /** Of the state that was read; what this node has stored since has them, too. */
     private KeptComponents kept = KeptComponents.NONE;
 
-    StateStorage(Activation activation, Hosting hosting, DurableStateUpdateStore<Object> store) {
-        this.activation = activation;
-        this.hosting = hosting;
+    StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store) {
+        this.entity = entity;
+        this.type = type;
         this.store = store;
-        this.persistenceId = hosting.persistenceIdOf(activation.entityId());
+        this.persistenceId = type.persistenceIdOf(entity.entityId());
     }
 
     @Override
@@ -42,14 +42,14 @@ final class StateStorage implements Storage {
     }
 
     @Override
-    public void read(EntityInstance host) {
+    public void read(Instance host) {
         report(answered(store.getObject(persistenceId), LONGEST_READ).thenAccept(stored -> restore(host, stored)));
     }
 
     @Override
     public Write save(Object state, LedgerPart ledger) {
-        Encoded encoded = hosting.rollout().state(hosting.protocol(), state);
-        StoredState stored = new StoredState(hosting.rollout().isUnderWay() ? kept.in(encoded) : encoded, ledger);
+        Encoded encoded = type.rollout().state(type.protocol(), state);
+        StoredState stored = new StoredState(type.rollout().isUnderWay() ? kept.in(encoded) : encoded, ledger);
         return new Write(stored.state().cbor().size(), () -> {
             revision++;
             report(answered(store.upsertObject(persistenceId, revision, stored, ""), LONGEST_WRITE));
@@ -63,28 +63,28 @@ final class StateStorage implements Storage {
         report(answered(store.deleteObject(persistenceId, revision), LONGEST_WRITE));
     }
 
-    private void restore(EntityInstance host, GetObjectResult<Object> stored) {
+    private void restore(Instance host, GetObjectResult<Object> stored) {
         revision = stored.revision();
         stored.value().ifPresentOrElse(value -> restore(host, value), () -> {
             if (revision > 0) {
-                host.livesAgain();
+                host.keeping().livesAgain(host.behavior().now());
             }
         });
     }
 
-    private void restore(EntityInstance host, Object value) {
+    private void restore(Instance host, Object value) {
         if (!(value instanceof StoredState stored)) {
-            throw new UnserializableMessage("the stored state of " + activation.label() + " is a " + value.getClass());
+            throw new UnserializableMessage("the stored state of " + entity.label() + " is a " + value.getClass());
         }
-        kept = hosting.rollout().isUnderWay() ? hosting.protocol().keptIn(stored.state()) : KeptComponents.NONE;
-        host.behavior().restore(hosting.protocol().state(stored.state()));
+        kept = type.rollout().isUnderWay() ? type.protocol().keptIn(stored.state()) : KeptComponents.NONE;
+        host.behavior().restore(type.protocol().state(stored.state()));
         host.remember(stored.ledger());
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // the news carry the outcome
     private void report(CompletableFuture<?> outcome) {
         outcome.whenComplete((done, failure) ->
-                activation.tell(new News(this, failure == null ? Result.DONE : Result.FAILED, causeOf(failure))));
+                entity.tell(new News(this, failure == null ? Result.DONE : Result.FAILED, causeOf(failure))));
     }
 
     /** What the store answers, or a failure when it does not in time. The store's own future is left alone. */

@@ -1,4 +1,4 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import java.util.LinkedHashSet;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 /**
  * The sequence numbers of an entity that was erased. Its next life counts on from the next multiple of {@value #APART}. So a snapshot of an earlier life

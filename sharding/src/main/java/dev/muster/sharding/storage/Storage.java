@@ -1,6 +1,8 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.ledger.LedgerPart;
 import java.util.List;
@@ -10,14 +12,47 @@ import org.jspecify.annotations.Nullable;
  * Stores what one instance of an entity decides to keep. There is one read or write at a time; the entity's activation gets the outcome of each as
  * {@link News}. An implementation overrides only the methods that its kind of entity uses.
  */
-interface Storage {
+public interface Storage {
     /** For entities that keep nothing. */
     Storage NONE = new Storage() {};
+
+    /** Whose storage it is. Thread safe. */
+    interface Client {
+        String entityId();
+
+        /** The name of the entity for people. */
+        String label();
+
+        /** Takes {@link News}. */
+        boolean tell(Object message);
+    }
+
+    /** What is read into, and what a snapshot is made of. */
+    interface Instance {
+        EntityBehavior behavior();
+
+        /** What it remembers beside its state; null if it never had anything. */
+        @Nullable
+        LedgerKeeper keeper();
+
+        /** The same, which is made if there is none. */
+        LedgerKeeper keeping();
+
+        /** Nothing of that is stored any more, or it is read anew. */
+        void forgetLedger();
+
+        /** Takes what is stored of that. */
+        default void remember(LedgerPart stored) {
+            if (!stored.isEmpty()) {
+                keeping().add(stored);
+            }
+        }
+    }
 
     /** What came of the read or the write under way. */
     record News(Storage from, Result result, @Nullable Throwable cause) {
         /** Why it did not succeed. */
-        Throwable reason() {
+        public Throwable reason() {
             return cause == null ? new IllegalStateException("no reason was given") : cause;
         }
     }
@@ -44,7 +79,7 @@ interface Storage {
     }
 
     /** Reads what is stored into the behavior, which nobody else touches meanwhile. */
-    default void read(EntityInstance host) {
+    default void read(Instance host) {
         throw new AssertionError("an entity without storage read it");
     }
 
@@ -74,7 +109,7 @@ interface Storage {
     }
 
     /** The behavior has the state that was written. */
-    default void settled(EntityInstance host) {}
+    default void settled(Instance host) {}
 
     /** The entity is to leave memory as soon as it can, as its shard moves. */
     default void hurry() {}

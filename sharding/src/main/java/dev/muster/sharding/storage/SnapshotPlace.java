@@ -1,4 +1,4 @@
-package dev.muster.sharding.entity;
+package dev.muster.sharding.storage;
 
 /**
  * Where an entity's snapshots are. There are two places, as two releases may serve together that have its state in different forms. More would be of no
