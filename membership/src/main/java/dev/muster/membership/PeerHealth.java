@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param incarnation how often the node has refuted an accusation; raised by itself only
  * @param suspicionLevel how improbable its present silence is, on the logarithmic scale of the φ accrual detector
  *     (Hayashibara et al., SRDS 2004): 0 when it has just been heard, about 1 for one error in ten, 2 for one in a hundred.
- *     At least 0 and bounded. It convicts nobody; use it to prefer the less suspect of two nodes
+ *     At least 0 and bounded. It marks nobody unreachable; use it to prefer the less suspect of two nodes
  * @param roundTrip the 99th percentile of the round trips to it; null before the first
  * @param link whether this node reaches it without help
  */

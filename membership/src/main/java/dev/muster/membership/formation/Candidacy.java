@@ -26,37 +26,37 @@ final class Candidacy {
      * @param maturity of this node
      */
     @Nullable
-    String obstacle(long nowNanos, Picture picture, Message.Maturity maturity) {
-        if (!picture.hasAnswer()) {
+    String obstacle(long nowNanos, View view, Message.Maturity maturity) {
+        if (!view.hasAnswer()) {
             return "waits for the first contact points";
         }
-        if (!picture.isContact()) {
-            return "is not among its contact points [" + Attempt.contacts(picture.contacts())
-                    + "], so it waits for one of them to have a cluster; " + seen(picture);
+        if (!view.isContact()) {
+            return "is not among its contact points [" + Attempt.contacts(view.contacts())
+                    + "], so it waits for one of them to have a cluster; " + seen(view);
         }
         String predecessorObstacle = predecessor.obstacle(nowNanos);
         if (predecessorObstacle != null) {
             return predecessorObstacle;
         }
-        if (settings.initialNodes() == 1 && picture.isAlone()) {
+        if (settings.initialNodes() == 1 && view.isAlone()) {
             return null;
         }
-        List<NodeId> forming = picture.liveOthers(Standing.Kind.FORMING);
+        List<NodeId> forming = view.liveOthers(Standing.Kind.FORMING);
         if (!forming.isEmpty()) {
             return "waits while " + Attempt.addresses(forming) + " tries to form a cluster";
         }
         if (!off.contains(Rule.QUORUM)) {
-            String missing = quorumObstacle(picture, maturity);
+            String missing = quorumObstacle(view, maturity);
             if (missing != null) {
                 return missing;
             }
         }
-        NodeId lowest = lowest(picture);
+        NodeId lowest = lowest(view);
         if (!lowest.equals(self) && !predecessor.isOwn()) {
             return "waits for " + lowest.address() + ", which has the lowest address, to form a cluster";
         }
-        long stableAt = picture.stableSinceNanos() + settings.stableFor().toNanos();
-        if (nowNanos - stableAt < 0 && !off.contains(Rule.STABLE_PICTURE)) {
+        long stableAt = view.stableSinceNanos() + settings.stableFor().toNanos();
+        if (nowNanos - stableAt < 0 && !off.contains(Rule.STABLE_VIEW)) {
             return "waits until the live contact points have been the same for "
                     + settings.stableFor().toMillis() + " ms";
         }
@@ -68,24 +68,24 @@ final class Candidacy {
         return predecessor.least(settings.initialNodes());
     }
 
-    private @Nullable String quorumObstacle(Picture picture, Message.Maturity maturity) {
+    private @Nullable String quorumObstacle(View view, Message.Maturity maturity) {
         int least = least();
-        if (picture.live().size() < least) {
-            return "sees " + picture.live().size() + " of the " + least
+        if (view.live().size() < least) {
+            return "sees " + view.live().size() + " of the " + least
                     + " contact points that are needed (initial-nodes); nobody is seen at ["
-                    + Attempt.contacts(picture.missing()) + "]";
+                    + Attempt.contacts(view.missing()) + "]";
         }
-        if (isFullHouse(picture)) {
+        if (isFullHouse(view)) {
             return null;
         }
-        int mature = picture.liveOthers(Standing.Kind.UNFORMED).size()
-                + picture.liveOthers(Standing.Kind.JOINER).size()
+        int mature = view.liveOthers(Standing.Kind.UNFORMED).size()
+                + view.liveOthers(Standing.Kind.JOINER).size()
                 + (maturity == Message.Maturity.MATURE ? 1 : 0);
         if (mature < least) {
             return "waits until " + least + " contact points have run for "
                     + settings.youngFor().toMillis()
                     + " ms, as earlier runs of them may have voted; nobody is seen at ["
-                    + Attempt.contacts(picture.missing()) + "]";
+                    + Attempt.contacts(view.missing()) + "]";
         }
         return maturity == Message.Maturity.MATURE
                 ? null
@@ -93,18 +93,18 @@ final class Candidacy {
     }
 
     /** Whether the contact points are known to be all there are, and all of them are here and of no cluster. */
-    private boolean isFullHouse(Picture picture) {
-        int unformed = picture.isContact() ? 1 : 0;
+    private boolean isFullHouse(View view) {
+        int unformed = view.isContact() ? 1 : 0;
         for (Standing.Kind kind : List.of(Standing.Kind.YOUNG, Standing.Kind.UNFORMED, Standing.Kind.JOINER)) {
-            unformed += picture.liveOthers(kind).size();
+            unformed += view.liveOthers(kind).size();
         }
         return settings.source() instanceof ContactSource.Listed
-                && picture.areAllContacts(picture.live())
-                && unformed == picture.live().size();
+                && view.areAllContacts(view.live())
+                && unformed == view.live().size();
     }
 
     /** Whether the votes suffice to form a cluster. */
-    boolean hasQuorum(Attempt attempt, Picture picture, Message.Maturity maturity) {
+    boolean hasQuorum(Attempt attempt, View view, Message.Maturity maturity) {
         var house = attempt.voters();
         house.add(self);
         if (off.contains(Rule.VOTES)) {
@@ -117,20 +117,20 @@ final class Candidacy {
         return mature >= least()
                 || (settings.source() instanceof ContactSource.Listed
                         && house.size() >= settings.initialNodes()
-                        && picture.areAllContacts(house));
+                        && view.areAllContacts(house));
     }
 
-    private NodeId lowest(Picture picture) {
-        List<NodeId> able = new ArrayList<>(picture.liveOthers(Standing.Kind.UNFORMED));
-        if (isFullHouse(picture)) {
-            able.addAll(picture.liveOthers(Standing.Kind.YOUNG));
+    private NodeId lowest(View view) {
+        List<NodeId> able = new ArrayList<>(view.liveOthers(Standing.Kind.UNFORMED));
+        if (isFullHouse(view)) {
+            able.addAll(view.liveOthers(Standing.Kind.YOUNG));
         }
         able.add(self);
         able.sort(null);
         return able.get(0);
     }
 
-    private static String seen(Picture picture) {
-        return picture.others() == 0 ? "it sees nobody" : "it sees " + picture.others() + " nodes, none of a cluster";
+    private static String seen(View view) {
+        return view.others() == 0 ? "it sees nobody" : "it sees " + view.others() + " nodes, none of a cluster";
     }
 }

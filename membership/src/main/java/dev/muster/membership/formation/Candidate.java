@@ -53,8 +53,8 @@ final class Candidate {
     }
 
     /** Begins an attempt: asks every live contact point. The attempt starts before the first question is sent. */
-    void begin(long nowNanos, Picture picture) {
-        SortedSet<NodeId> asked = new TreeSet<>(picture.live());
+    void begin(long nowNanos, View view) {
+        SortedSet<NodeId> asked = new TreeSet<>(view.live());
         asked.remove(origin.self());
         attempts++;
         long id = ClusterIds.draw(origin.epochSecondsAt(nowNanos), random);
@@ -63,17 +63,16 @@ final class Candidate {
     }
 
     /** Counts the answers, ends the attempt if it is too late or cannot succeed, and asks silent nodes again. */
-    Progress pursue(
-            long nowNanos, Picture picture, Candidacy candidacy, Message.Maturity maturity, List<Output> outputs) {
+    Progress pursue(long nowNanos, View view, Candidacy candidacy, Message.Maturity maturity, List<Output> outputs) {
         Attempt current = current();
         boolean isLate = nowNanos - current.startNanos() - attemptNanos >= 0;
-        if (hasVoted || (!isLate && candidacy.hasQuorum(current, picture, maturity))) {
+        if (hasVoted || (!isLate && candidacy.hasQuorum(current, view, maturity))) {
             hasVoted = true;
-            return succeed(nowNanos, current, picture, outputs);
+            return succeed(nowNanos, current, view, outputs);
         }
         boolean isHopeless = current.isHopeless(candidacy.least() - 1) && !off.contains(Rule.QUORUM);
         if (isLate || isHopeless) {
-            return fail(nowNanos, current.outcome(), picture, outputs);
+            return fail(nowNanos, current.outcome(), view, outputs);
         }
         if (nowNanos - nextSendNanos >= 0) {
             nextSendNanos = nowNanos + resendNanos;
@@ -88,13 +87,13 @@ final class Candidate {
      * without an answer may still have been made, so what counts is that the record shows the id of this attempt,
      * which no other has, while the initial nodes still have time to join.
      */
-    private Progress succeed(long nowNanos, Attempt current, Picture picture, List<Output> outputs) {
+    private Progress succeed(long nowNanos, Attempt current, View view, List<Output> outputs) {
         if (predecessor.isKept() && !predecessor.isSucceededBy(current.id())) {
             if (nowNanos - current.startNanos() - 2 * attemptNanos >= 0) {
-                return fail(nowNanos, "the store did not say in time that it names this cluster", picture, outputs);
+                return fail(nowNanos, "the store did not say in time that it names this cluster", view, outputs);
             }
             if (predecessor.isTaken(nowNanos)) {
-                return fail(nowNanos, "the store names another cluster by now", picture, outputs);
+                return fail(nowNanos, "the store names another cluster by now", view, outputs);
             }
             predecessor.replace(nowNanos, current.id(), origin.self(), outputs);
             predecessor.read(nowNanos, outputs);
@@ -105,12 +104,11 @@ final class Candidate {
         return Progress.HAS_QUORUM;
     }
 
-    private Progress fail(long nowNanos, String why, Picture picture, List<Output> outputs) {
+    private Progress fail(long nowNanos, String why, View view, List<Output> outputs) {
         lastFailure = why;
         release(outputs);
         int rank = Math.min(
-                MOST_RANK,
-                picture.contacts().headSet(origin.self().contactPoint()).size());
+                MOST_RANK, view.contacts().headSet(origin.self().contactPoint()).size());
         notBeforeNanos = nowNanos + attemptNanos / 2 * (1 + rank) + random.nextLong(attemptNanos);
         return Progress.FAILED;
     }

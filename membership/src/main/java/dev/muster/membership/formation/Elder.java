@@ -9,8 +9,8 @@ final class Elder {
     private long sinceNanos;
 
     /** Looks again; {@code own} is the cluster of this node, and {@code members} are of it, whatever they say. */
-    void look(long nowNanos, long own, Picture picture, SortedSet<NodeId> members) {
-        long oldest = picture.oldestActing(members);
+    void look(long nowNanos, long own, View view, SortedSet<NodeId> members) {
+        long oldest = view.oldestActing(members);
         long seen = oldest != 0 && ClusterIds.isOlder(oldest, own) ? oldest : 0;
         if (seen != clusterId) {
             clusterId = seen;

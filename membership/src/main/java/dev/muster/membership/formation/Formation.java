@@ -65,7 +65,7 @@ public final class Formation {
     private final NodeId self;
     private final Set<Rule> off;
     private final Candidacy candidacy;
-    private final Picture picture;
+    private final View view;
     private final Candidate candidate;
     private final Voter voter;
     private final Wording wording;
@@ -109,10 +109,10 @@ public final class Formation {
         this.off.addAll(off);
         this.predecessor = new Predecessor(off.contains(Rule.STORE) ? null : longestLease, nowNanos);
         this.candidacy = new Candidacy(self, settings, predecessor, this.off);
-        this.picture = new Picture(self, nowNanos);
+        this.view = new View(self, nowNanos);
         this.candidate = new Candidate(origin, settings, random, predecessor, this.off);
         this.voter = new Voter(self, settings, this.off);
-        this.wording = new Wording(candidacy, picture, candidate, voter);
+        this.wording = new Wording(candidacy, view, candidate, voter);
         this.confirmNanos = settings.confirmWithin().toNanos();
         boolean isNeverYoung = settings.initialNodes() == 1 || off.contains(Rule.YOUNG_RUNS);
         this.matureAtNanos =
@@ -132,13 +132,13 @@ public final class Formation {
 
     /** The source of contact points has given an answer, right or wrong. */
     public List<Output> discovered(long nowNanos, SortedSet<ContactPoint> answer) {
-        picture.discovered(nowNanos, answer);
+        view.discovered(nowNanos, answer);
         return review(nowNanos, new ArrayList<>());
     }
 
     /** The live nodes of the failure detector's group are these, each with its newest standing. */
     public List<Output> peers(long nowNanos, SortedMap<NodeId, Standing> group) {
-        picture.peers(nowNanos, group);
+        view.peers(nowNanos, group);
         return review(nowNanos, new ArrayList<>());
     }
 
@@ -224,7 +224,7 @@ public final class Formation {
     // -----------------------------------------------------------------------------------------
 
     private void answer(long nowNanos, NodeId from, Message.Ask ask, List<Output> outputs) {
-        Message answer = voter.answer(nowNanos, from, ask, stage, picture, maturity(nowNanos));
+        Message answer = voter.answer(nowNanos, from, ask, stage, view, maturity(nowNanos));
         if (answer != null) {
             outputs.add(new Output.Send(from, answer));
         }
@@ -289,14 +289,14 @@ public final class Formation {
             arrive(outputs);
             return;
         }
-        long clusterId = picture.clusterToJoin();
+        long clusterId = view.clusterToJoin();
         if (clusterId != 0) {
             abandonAttempt(outputs);
             stage = Stage.JOINING;
             if (target.clusterId() != clusterId
                     || !target.isConfirmed()
-                    || target.nodes().stream().noneMatch(picture::isMember)) {
-                aim(new Target(clusterId, picture.membersOf(clusterId), true), outputs);
+                    || target.nodes().stream().noneMatch(view::isMember)) {
+                aim(new Target(clusterId, view.membersOf(clusterId), true), outputs);
             }
             return;
         }
@@ -304,13 +304,13 @@ public final class Formation {
             stage = Stage.SEEKING;
         }
         predecessor.read(nowNanos, outputs);
-        predecessor.look(nowNanos, picture, settings.source());
+        predecessor.look(nowNanos, view, settings.source());
         boolean isFree = !voter.hasVoted() || off.contains(Rule.ONE_VOTE);
         if (stage == Stage.SEEKING
                 && isFree
                 && candidate.mayBegin(nowNanos)
-                && candidacy.obstacle(nowNanos, picture, maturity(nowNanos)) == null) {
-            candidate.begin(nowNanos, picture);
+                && candidacy.obstacle(nowNanos, view, maturity(nowNanos)) == null) {
+            candidate.begin(nowNanos, view);
             stage = Stage.ATTEMPTING;
         }
         if (stage == Stage.ATTEMPTING) {
@@ -319,7 +319,7 @@ public final class Formation {
     }
 
     private void pursue(long nowNanos, List<Output> outputs) {
-        switch (candidate.pursue(nowNanos, picture, candidacy, maturity(nowNanos), outputs)) {
+        switch (candidate.pursue(nowNanos, view, candidacy, maturity(nowNanos), outputs)) {
             case ASKING -> {}
             case FAILED -> stage = Stage.SEEKING;
             case HAS_QUORUM -> {
@@ -354,7 +354,7 @@ public final class Formation {
                     "formed a cluster, which had " + members.size() + " of " + candidacy.least()
                             + " initial-nodes after " + settings.confirmWithin().toMillis() + " ms and was dissolved",
                     outputs);
-        } else if (picture.clusterToJoin() != 0) {
+        } else if (view.clusterToJoin() != 0) {
             dissolve("dissolved the cluster that it tried to form, as there is one already", outputs);
         } else if (members.size() >= candidacy.least()) {
             target = target.confirmed();
@@ -364,7 +364,7 @@ public final class Formation {
     }
 
     private void attend(long nowNanos, List<Output> outputs) {
-        if (picture.showsMemberOf(target.clusterId())) {
+        if (view.showsMemberOf(target.clusterId())) {
             settle();
         } else if (nowNanos - voter.invitationEndNanos() >= 0 && !off.contains(Rule.PROBATION)) {
             if (!members.isEmpty()) {
@@ -378,14 +378,14 @@ public final class Formation {
 
     /** A node that forms alone would do so again, so it stays. */
     private void meet(long nowNanos, List<Output> outputs) {
-        target = new Target(picture.clusterOf(members, target.clusterId()), target.nodes(), true);
-        elder.look(nowNanos, target.clusterId(), picture, members);
+        target = new Target(view.clusterOf(members, target.clusterId()), target.nodes(), true);
+        elder.look(nowNanos, target.clusterId(), view, members);
         boolean mayEnd = settings.initialNodes() > 1 && !isLeaving && !off.contains(Rule.YOUNGER_ENDS);
         if (mayEnd && elder.isSeen() && nowNanos - elderEndNanos() >= 0) {
             dissolve(
                     "ends, as its cluster " + Long.toHexString(target.clusterId()) + " has met an older one, "
                             + Long.toHexString(elder.clusterId()) + " of "
-                            + Attempt.addresses(picture.membersOf(elder.clusterId()))
+                            + Attempt.addresses(view.membersOf(elder.clusterId()))
                             + ", which it joins when it is started again",
                     outputs);
         }
@@ -448,7 +448,7 @@ public final class Formation {
                 Standing.of(
                         maturity(nowNanos) == Message.Maturity.YOUNG
                                 ? Standing.Kind.YOUNG
-                                : picture.isContact() ? Standing.Kind.UNFORMED : Standing.Kind.JOINER);
+                                : view.isContact() ? Standing.Kind.UNFORMED : Standing.Kind.JOINER);
         };
     }
 

@@ -3,6 +3,8 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.discovery.Discovery;
+import dev.muster.membership.discovery.Spelling;
 import dev.muster.membership.lease.DowningExtension;
 import dev.muster.membership.lease.Records;
 import dev.muster.membership.log.OneLineLogger;

@@ -2,6 +2,8 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
+import dev.muster.membership.discovery.Recognition;
+import dev.muster.membership.discovery.Spelling;
 import dev.muster.membership.lease.DowningConfig;
 import dev.muster.membership.lease.DowningExtension;
 import dev.muster.membership.lease.DowningSettings;
@@ -55,7 +57,7 @@ public final class FormationStart {
         Duration longestLease = witness == null ? null : longestLease(system);
         Records records = witness == null || longestLease == null ? null : new Records(witness, self, blocking);
         Recognition recognition = new Recognition(
-                Discovery.of(settings.source()),
+                WrittenContacts.discoveryOf(settings.source()),
                 self.contactPoint(),
                 Recognition.bound(self.contactPoint(), system.settings().config()));
         FormationActor.Setup setup = new FormationActor.Setup(

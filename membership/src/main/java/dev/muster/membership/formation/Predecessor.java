@@ -100,7 +100,7 @@ final class Predecessor {
     }
 
     /** This is what is seen now. */
-    void look(long nowNanos, Picture picture, ContactSource source) {
+    void look(long nowNanos, View view, ContactSource source) {
         ClusterRecord present = known;
         if (present == null) {
             return;
@@ -110,12 +110,12 @@ final class Predecessor {
             isOver = true;
             return;
         }
-        Predicate<NodeId> isGone = node -> ended.contains(node) || picture.isAnotherAt(node);
+        Predicate<NodeId> isGone = node -> ended.contains(node) || view.isAnotherAt(node);
         missing = new TreeSet<>(present.voters());
         missing.removeIf(isGone);
         isOver = present.voters().isEmpty() && present.out().stream().allMatch(isGone);
-        if (source instanceof ContactSource.Dns && picture.hasAnswer()) {
-            missing.removeIf(node -> !picture.contacts().contains(node.contactPoint()));
+        if (source instanceof ContactSource.Dns && view.hasAnswer()) {
+            missing.removeIf(node -> !view.contacts().contains(node.contactPoint()));
         }
         boolean isHalf = 2 * missing.size() <= present.voters().size();
         // An earlier run may still be seen at the address of a voter that is new.

@@ -8,8 +8,8 @@ public enum Rule {
     ONE_VOTE,
     /** A candidate needs as many votes and live contact points as there are initial nodes, however few it sees. */
     QUORUM,
-    /** The picture must be stable before an attempt. */
-    STABLE_PICTURE,
+    /** The view must be stable before an attempt. */
+    STABLE_VIEW,
     /** A run that may have voted in an earlier life does not count at first. */
     YOUNG_RUNS,
     /** A cluster that is not confirmed in time is dissolved. */

@@ -22,12 +22,11 @@ final class Voter {
 
     /** The answer to a candidate; null if the question is too late to be answered. */
     @Nullable
-    Message answer(
-            long nowNanos, NodeId from, Message.Ask ask, Stage stage, Picture picture, Message.Maturity maturity) {
+    Message answer(long nowNanos, NodeId from, Message.Ask ask, Stage stage, View view, Message.Maturity maturity) {
         Promise given = promise;
         boolean isRepeated = given != null && given.isFor(from, ask.attempt()) && stage != Stage.OUT;
         if (!isRepeated) {
-            Message.Refuse refusal = refusal(from, ask, stage, picture);
+            Message.Refuse refusal = refusal(from, ask, stage, view);
             if (refusal != null) {
                 return refusal;
             }
@@ -39,7 +38,7 @@ final class Voter {
         return new Message.Vote(ask.attempt(), maturity);
     }
 
-    private Message.@Nullable Refuse refusal(NodeId from, Message.Ask ask, Stage stage, Picture picture) {
+    private Message.@Nullable Refuse refusal(NodeId from, Message.Ask ask, Stage stage, View view) {
         Promise given = promise;
         if (stage == Stage.OUT && !off.contains(Rule.ONCE_A_MEMBER)) {
             return new Message.Refuse(ask.attempt(), Message.Reason.OUT, self);
@@ -48,8 +47,8 @@ final class Voter {
             return new Message.Refuse(ask.attempt(), Message.Reason.VOTED, given.to());
         }
         boolean hasCluster = stage == Stage.FOUNDING || stage == Stage.JOINING || stage == Stage.MEMBER;
-        if (hasCluster || picture.clusterToJoin() != 0) {
-            return new Message.Refuse(ask.attempt(), Message.Reason.CLUSTER, picture.anyMember(self));
+        if (hasCluster || view.clusterToJoin() != 0) {
+            return new Message.Refuse(ask.attempt(), Message.Reason.CLUSTER, view.anyMember(self));
         }
         if (ask.initialNodes() != settings.initialNodes()) {
             return new Message.Refuse(ask.attempt(), Message.Reason.INITIAL_NODES, self);
@@ -111,5 +110,20 @@ final class Voter {
             throw new AssertionError("there is no vote");
         }
         return promise;
+    }
+
+    /**
+     * The vote that this node has given.
+     *
+     * @param to the candidate
+     * @param attempt its attempt
+     * @param ordinal which of its attempts that is
+     * @param sinceNanos when its question arrived first
+     */
+    record Promise(NodeId to, long attempt, int ordinal, long sinceNanos) {
+        /** Whether this is about the attempt of that candidate. */
+        boolean isFor(NodeId candidate, long otherAttempt) {
+            return to.equals(candidate) && attempt == otherAttempt;
+        }
     }
 }

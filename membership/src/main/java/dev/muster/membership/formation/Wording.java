@@ -6,13 +6,13 @@ import java.util.List;
 /** What a node waits for or warns of, in words for people: "this node ...". */
 final class Wording {
     private final Candidacy candidacy;
-    private final Picture picture;
+    private final View view;
     private final Candidate candidate;
     private final Voter voter;
 
-    Wording(Candidacy candidacy, Picture picture, Candidate candidate, Voter voter) {
+    Wording(Candidacy candidacy, View view, Candidate candidate, Voter voter) {
         this.candidacy = candidacy;
-        this.picture = picture;
+        this.view = view;
         this.candidate = candidate;
         this.voter = voter;
     }
@@ -37,13 +37,13 @@ final class Wording {
         if (voter.hasVoted()) {
             return "has voted for " + voter.held().to().address() + ", which tries to form a cluster";
         }
-        String obstacle = candidacy.obstacle(nowNanos, picture, maturity);
+        String obstacle = candidacy.obstacle(nowNanos, view, maturity);
         return obstacle != null ? obstacle : "tries again to form a cluster soon: " + candidate.lastFailure();
     }
 
     private String otherClusters(long clusterId) {
         List<String> others = new ArrayList<>();
-        picture.clusters().forEach((id, count) -> {
+        view.clusters().forEach((id, count) -> {
             if (id != clusterId) {
                 others.add(Long.toHexString(id) + " with " + count + " members seen");
             }

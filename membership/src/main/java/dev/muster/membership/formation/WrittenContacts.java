@@ -1,7 +1,11 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.discovery.Discovery;
+import dev.muster.membership.discovery.DnsDiscovery;
+import dev.muster.membership.discovery.FileDiscovery;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.SortedSet;
 
@@ -14,9 +18,21 @@ public final class WrittenContacts {
         try {
             return source instanceof ContactSource.Dns
                     ? Collections.emptySortedSet()
-                    : Discovery.of(source).ask().contacts();
+                    : discoveryOf(source).ask().contacts();
         } catch (IOException unreadable) {
             return Collections.emptySortedSet();
         }
+    }
+
+    /** What reads {@code source}. */
+    static Discovery discoveryOf(ContactSource source) {
+        if (source instanceof ContactSource.Listed listed) {
+            return Discovery.listed(listed.contacts());
+        } else if (source instanceof ContactSource.Dns dns) {
+            return new DnsDiscovery(dns.name(), dns.port());
+        } else if (source instanceof ContactSource.File file) {
+            return new FileDiscovery(Path.of(file.path()));
+        }
+        throw new AssertionError("unhandled " + source);
     }
 }

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * The last 100 round trips to one peer, and the probe timeout they give. A timeout that is too short only brings the
- * indirect probes forward; the verdict falls at the end of the protocol period, so nothing here can convict.
+ * indirect probes forward; the verdict falls at the end of the protocol period, so nothing here marks a node unreachable.
  *
  * <p>Below 20 samples the estimate is that of RFC 6298, section 2, SRTT + max(G, 4 RTTVAR), with the clock's
  * granularity G of one microsecond. We depart from it in having no lower bound of one second: the caller's bounds take

@@ -6,7 +6,7 @@ import java.util.Arrays;
 /**
  * How suspicious one peer's silence is, as a continuous level: the estimated probability that it is alive after all is
  * about 10^-level, as long as losses are independent from one burst to the next. On a synthetic trace with losses that
- * last longer this held up to level 4; a level of 8 came at one of 10^5 silences. The level informs; it convicts nobody.
+ * last longer this held up to level 4; a level of 8 came at one of 10^5 silences. The level informs; it marks nobody unreachable.
  *
  * <p>After Hayashibara et al., The φ Accrual Failure Detector (SRDS 2004), section 4, with the questions a node asked in
  * place of a stream of heartbeats, since a SWIM node hears from one peer at random times. With F the distribution of the

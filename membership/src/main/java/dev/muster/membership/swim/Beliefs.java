@@ -142,7 +142,7 @@ final class Beliefs {
     }
 
     /** Ends the suspicions whose time is over. */
-    void convict(long nowNanos) {
+    void markUnreachable(long nowNanos) {
         for (NodeId suspect : suspicions.overdue(ageNanos(nowNanos))) {
             Fact held = state.table.find(suspect);
             suspicions.end(suspect);
@@ -154,7 +154,7 @@ final class Beliefs {
     }
 
     /** How long until a suspicion ends, unless something is heard before. */
-    long convictionInNanos(long nowNanos) {
+    long suspicionEndsInNanos(long nowNanos) {
         long end = suspicions.earliestNanos();
         if (end == Long.MAX_VALUE) {
             return NEVER_NANOS;

@@ -1,6 +1,7 @@
 package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Fact.SuspectingNodes;
 import dev.muster.membership.swim.MemberTable.Mixing;
 import dev.muster.membership.swim.Message.Belief;

@@ -3,6 +3,7 @@ package dev.muster.membership.swim;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.phi.RoundTripDistribution;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.LiveClock.Instants;
 import dev.muster.membership.swim.Message.Packet;
 import dev.muster.membership.swim.Output.Link;
@@ -100,7 +101,7 @@ public final class Swim {
         if (state.table.reachable() == 0) {
             state.clock.heard(nowNanos);
         }
-        beliefs.convict(nowNanos);
+        beliefs.markUnreachable(nowNanos);
         probing.tick(nowNanos);
         gossip(nowNanos);
         if (exchanges.tick(nowNanos)) {
@@ -490,7 +491,7 @@ public final class Swim {
             due = Instants.earlier(due, Instants.later(nowNanos, nextGossipNanos));
         }
         return Instants.earlier(
-                due, nowNanos + Math.min(beliefs.convictionInNanos(nowNanos), isolationInNanos(nowNanos)));
+                due, nowNanos + Math.min(beliefs.suspicionEndsInNanos(nowNanos), isolationInNanos(nowNanos)));
     }
 
     private long isolationInNanos(long nowNanos) {

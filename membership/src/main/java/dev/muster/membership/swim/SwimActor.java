@@ -5,6 +5,7 @@ import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Output.Link;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;

@@ -6,6 +6,7 @@ import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.SwimMetrics;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
 import dev.muster.membership.wire.ControlTransport;
 import java.security.SecureRandom;

@@ -74,7 +74,7 @@ class FormationTest {
     }
 
     @Test
-    void the_lowest_of_enough_contact_points_asks_once_the_picture_is_stable_and_it_is_grown() {
+    void the_lowest_of_enough_contact_points_asks_once_the_view_is_stable_and_it_is_grown() {
         discovered(A, B, C);
         peers(B, UNFORMED);
         advance(YOUNG_MILLIS - 1);
@@ -86,7 +86,7 @@ class FormationTest {
     }
 
     @Test
-    void a_picture_that_changes_is_given_time_to_settle() {
+    void a_view_that_changes_is_given_time_to_settle() {
         discovered(A, B, C);
         advance(YOUNG_MILLIS);
         peers(B, UNFORMED);

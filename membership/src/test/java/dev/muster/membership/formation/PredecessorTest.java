@@ -39,17 +39,17 @@ class PredecessorTest {
     @Test
     void the_wait_for_leases_begins_anew_with_each_record() {
         NodeId earlier = new NodeId("b", 1, 9);
-        Picture picture = new Picture(A, 0);
-        picture.peers(0, new TreeMap<>(Map.of(earlier, Standing.of(Standing.Kind.UNFORMED))));
+        View view = new View(A, 0);
+        view.peers(0, new TreeMap<>(Map.of(earlier, Standing.of(Standing.Kind.UNFORMED))));
         ContactSource source = new ContactSource.Listed(new TreeSet<>(List.of(A.contactPoint(), B.contactPoint())));
         ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(List.of(B)), List.of());
         Predecessor predecessor = knowing(first);
-        predecessor.look(0, picture, source);
+        predecessor.look(0, view, source);
         assertThat(predecessor.isFree(LEASE.toNanos() - 1)).isFalse();
         assertThat(predecessor.isFree(LEASE.toNanos())).isTrue();
 
         predecessor.answered(first.next(8, first.voters(), List.of()), Collections.emptySortedSet());
-        predecessor.look(LEASE.toNanos(), picture, source);
+        predecessor.look(LEASE.toNanos(), view, source);
 
         assertThat(predecessor.isFree(2 * LEASE.toNanos() - 1)).isFalse();
         assertThat(predecessor.isFree(2 * LEASE.toNanos())).isTrue();

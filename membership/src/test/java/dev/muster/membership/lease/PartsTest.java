@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.lease.Deaths.Port;
 import dev.muster.membership.lease.LeaseHolder.OwnLease;
+import dev.muster.membership.lease.Victims.Calm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

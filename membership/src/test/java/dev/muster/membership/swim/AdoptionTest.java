@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a plain Pekko application gets by the one setting. */
 class AdoptionTest {
-    /** Pekko's heartbeats may be missing for a minute, so whoever is reported was convicted by SWIM. */
+    /** Pekko's heartbeats may be missing for a minute, so whoever is reported was marked unreachable by SWIM. */
     private static final String DEAF_HEARTBEATS = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 60s\n";
 
     private final PlainNodes nodes = new PlainNodes();

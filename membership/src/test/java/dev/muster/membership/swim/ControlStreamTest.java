@@ -32,7 +32,7 @@ class ControlStreamTest {
             muster.swim.local.suspicion.least = 2s
             pekko.actor.default-dispatcher.fork-join-executor { parallelism-min = 2, parallelism-max = 2 }
             """;
-    /** More probes than it takes to suspect and convict a node with these settings. */
+    /** More probes than it takes to suspect a node and mark it unreachable with these settings. */
     private static final int PROBES = 4;
 
     private static final int BURST = 100;

@@ -12,6 +12,7 @@ import static dev.muster.membership.swim.NodeUnderTest.suspect;
 import static dev.muster.membership.swim.NodeUnderTest.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Message.Belief;
 import dev.muster.membership.swim.Message.Packet;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package dev.muster.membership.swim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Fact.SuspectingNodes;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;

@@ -6,6 +6,7 @@ import static dev.muster.membership.swim.NodeUnderTest.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.Fact.Metadata;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

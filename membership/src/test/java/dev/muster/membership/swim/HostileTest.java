@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Fact.SuspectingNodes;
 import dev.muster.membership.swim.Swim.Held;
 import java.time.Duration;

@@ -8,6 +8,7 @@ import static dev.muster.membership.swim.NodeUnderTest.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Fact.SuspectingNodes;
 import java.util.ArrayList;
 import java.util.Collection;

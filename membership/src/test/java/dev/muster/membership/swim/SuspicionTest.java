@@ -34,7 +34,7 @@ class SuspicionTest {
     }
 
     /** How many seconds, rounded up to tenths, until peer 2 is unreachable. */
-    private static double secondsToConviction(NodeUnderTest node) {
+    private static double secondsToUnreachable(NodeUnderTest node) {
         long start = node.nowNanos;
         for (int tenth = 0; tenth < 1_000; tenth++) {
             if (node.belief(2).status() == Status.UNREACHABLE) {
@@ -56,7 +56,7 @@ class SuspicionTest {
             node.hear(3 + other % 5, suspect(2, 0, 3 + other));
         }
 
-        assertThat(secondsToConviction(node)).isEqualTo(seconds);
+        assertThat(secondsToUnreachable(node)).isEqualTo(seconds);
         assertThat(node.swim.count(Counter.CONVICTIONS)).isEqualTo(1);
     }
 
@@ -72,7 +72,7 @@ class SuspicionTest {
 
         node.hear(3, suspect(2, 0, 3));
 
-        assertThat(secondsToConviction(node)).isEqualTo(seconds);
+        assertThat(secondsToUnreachable(node)).isEqualTo(seconds);
     }
 
     /** Every node that receives SUSPECT starts its own timer when it first hears. */
@@ -86,7 +86,7 @@ class SuspicionTest {
 
         node.hear(4, suspect(2, 0, 4));
 
-        assertThat(secondsToConviction(node)).isEqualTo(4);
+        assertThat(secondsToUnreachable(node)).isEqualTo(4);
     }
 
     @Test
@@ -99,7 +99,7 @@ class SuspicionTest {
 
         node.hear(4, suspect(2, 1, 4));
 
-        assertThat(secondsToConviction(node)).isEqualTo(24);
+        assertThat(secondsToUnreachable(node)).isEqualTo(24);
     }
 
     @Test
@@ -292,7 +292,7 @@ class SuspicionTest {
 
         assertThat(node.belief(2).status()).isEqualTo(Status.SUSPECT);
         assertThat(node.swim.count(Counter.STALLS)).isEqualTo(1);
-        assertThat(secondsToConviction(node)).isBetween(2.0, 3.0);
+        assertThat(secondsToUnreachable(node)).isBetween(2.0, 3.0);
     }
 
     @Test

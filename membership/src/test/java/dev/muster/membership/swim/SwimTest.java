@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.Fact.SuspectingNodes;
 import dev.muster.membership.swim.Message.Packet;
 import java.time.Duration;

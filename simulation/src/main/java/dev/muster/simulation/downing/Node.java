@@ -267,7 +267,7 @@ final class Node implements Output.Handler {
         if (!isEnded && daemon.isMember() && !next.looksLike(shown)) {
             world.removed(this, shown.members() & ~next.members());
             shown = next;
-            carryOut(core.look(clock(), Pictures.of(world.cast, next, detector.statuses(), detector.isolation())));
+            carryOut(core.look(clock(), ClusterViews.of(world.cast, next, detector.statuses(), detector.isolation())));
         }
     }
 
@@ -275,7 +275,7 @@ final class Node implements Output.Handler {
     private void detect() {
         if (detector.version() != detected) {
             detected = detector.version();
-            carryOut(core.look(clock(), Pictures.of(world.cast, shown, detector.statuses(), detector.isolation())));
+            carryOut(core.look(clock(), ClusterViews.of(world.cast, shown, detector.statuses(), detector.isolation())));
         }
     }
 

@@ -11,10 +11,10 @@ import dev.muster.membership.swim.Status;
 import dev.muster.simulation.Digest;
 import dev.muster.simulation.downing.Bits;
 import dev.muster.simulation.downing.Cast;
+import dev.muster.simulation.downing.ClusterViews;
 import dev.muster.simulation.downing.Daemon;
 import dev.muster.simulation.downing.Gossip;
 import dev.muster.simulation.downing.LinkSets;
-import dev.muster.simulation.downing.Pictures;
 import dev.muster.simulation.downing.Scenario;
 import dev.muster.simulation.downing.Scenario.Disturbance;
 import dev.muster.simulation.downing.World.Violation;
@@ -298,7 +298,7 @@ final class SmallWorld {
         Bits.forEach(
                 next.members(),
                 other -> statuses.put(cast.node(other), Bits.has(doubted, other) ? Status.UNREACHABLE : Status.ALIVE));
-        carryOut(run, site.core.look(nowNanos, Pictures.of(cast, next, statuses, Isolation.CONNECTED)));
+        carryOut(run, site.core.look(nowNanos, ClusterViews.of(cast, next, statuses, Isolation.CONNECTED)));
         deliver();
     }
 

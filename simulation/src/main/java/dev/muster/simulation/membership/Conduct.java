@@ -33,7 +33,7 @@ final class Conduct implements SwimCluster.Observer {
     private final int names;
     private final Map<SwimNode, Watch> watches = new HashMap<>();
     private final Set<List<Object>> accusations = new HashSet<>();
-    private final Set<List<Object>> convictions = new HashSet<>();
+    private final Set<List<Object>> verdicts = new HashSet<>();
     /** In a quiet network: a suspecting node whose helpers answer is not to blame. */
     boolean isQuiet;
 
@@ -47,7 +47,7 @@ final class Conduct implements SwimCluster.Observer {
 
         final List<NodeId> probed = new ArrayList<>();
         long heardNanos;
-        long convictions;
+        long verdicts;
         /** How many others there were, at least, when it was last asked to do something. */
         int others;
 
@@ -151,7 +151,7 @@ final class Conduct implements SwimCluster.Observer {
                             held -> held.status() != Status.UNREACHABLE || held.incarnation() != after.incarnation())
                     .orElse(true);
             if (isNew) {
-                convicted(at, watch, after);
+                markedUnreachable(at, watch, after);
             }
         }
         if (after.status() != Status.SUSPECT) {
@@ -170,15 +170,15 @@ final class Conduct implements SwimCluster.Observer {
 
     private void accused(SwimNode at, Watch watch, Optional<Fact> before, Fact after) {
         long own = at.id.uid();
-        for (long accuserUid : after.suspecting().uids()) {
-            List<Object> accusation = List.of(accuserUid, after.node(), after.incarnation());
-            boolean isOwn = accuserUid == own;
+        for (long suspectingUid : after.suspecting().uids()) {
+            List<Object> accusation = List.of(suspectingUid, after.node(), after.incarnation());
+            boolean isOwn = suspectingUid == own;
             if (isOwn && accusations.add(accusation)) {
                 accusesWithReason(at, watch, after);
             }
             Invariants.require(
                     accusations.contains(accusation),
-                    () -> at + " believes " + after + ", but " + Long.toHexString(accuserUid)
+                    () -> at + " believes " + after + ", but " + Long.toHexString(suspectingUid)
                             + " accused nobody of that");
         }
         boolean isNew = before.map(held -> held.status() != Status.SUSPECT || held.incarnation() != after.incarnation())
@@ -222,25 +222,26 @@ final class Conduct implements SwimCluster.Observer {
                 .orElse(Long.MIN_VALUE);
     }
 
-    /** A suspicion lasts as long as Lifeguard's formula says, however many others convict. */
-    private void convicted(SwimNode at, Watch watch, Fact after) {
-        List<Object> conviction = List.of(after.node(), after.incarnation());
-        boolean isOwn = at.swim.count(Counter.CONVICTIONS) > watch.convictions;
+    /** A suspicion lasts as long as Lifeguard's formula says, however many others mark the node unreachable. */
+    private void markedUnreachable(SwimNode at, Watch watch, Fact after) {
+        List<Object> verdict = List.of(after.node(), after.incarnation());
+        boolean isOwn = at.swim.count(Counter.CONVICTIONS) > watch.verdicts;
         if (!isOwn) {
             Invariants.require(
-                    convictions.contains(conviction), () -> at + " believes " + after + ", which nobody has found");
+                    verdicts.contains(verdict), () -> at + " believes " + after + ", which nobody has found");
             return;
         }
-        watch.convictions++;
-        convictions.add(conviction);
+        watch.verdicts++;
+        verdicts.add(verdict);
         Suspicion suspicion = watch.suspicions.get(after.node());
-        Invariants.require(suspicion != null, () -> at + " convicted " + after + " without a suspicion");
+        Invariants.require(suspicion != null, () -> at + " marked " + after + " unreachable without a suspicion");
         if (suspicion != null) {
             long lasted = cluster.network.nowNanos() - suspicion.sinceNanos;
             long owed = timeoutNanos(suspicion, after.suspecting().size() - 1);
             Invariants.require(
                     lasted >= owed - SwimCluster.MILLISECOND,
-                    () -> at + " convicted " + after + " after " + lasted / 1e9 + " s rather than " + owed / 1e9);
+                    () -> at + " marked " + after + " unreachable after " + lasted / 1e9 + " s rather than "
+                            + owed / 1e9);
         }
     }
 

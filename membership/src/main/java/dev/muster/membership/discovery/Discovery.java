@@ -1,15 +1,14 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.discovery;
 
 import dev.muster.membership.ContactPoint;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** A source of contact points, asked again and again by one thread at a time; an answer may take seconds. */
-sealed interface Discovery permits ListedDiscovery, DnsDiscovery, FileDiscovery, Recognition {
+public interface Discovery {
     /** The most contact points that an answer may hold: what comes after them is left out, with a complaint. */
     int MOST_CONTACTS = 1_000;
 
@@ -33,15 +32,9 @@ sealed interface Discovery permits ListedDiscovery, DnsDiscovery, FileDiscovery,
         }
     }
 
-    /** The one for {@code source}. */
-    static Discovery of(ContactSource source) {
-        if (source instanceof ContactSource.Listed listed) {
-            return new ListedDiscovery(listed.contacts());
-        } else if (source instanceof ContactSource.Dns dns) {
-            return new DnsDiscovery(dns.name(), dns.port());
-        } else if (source instanceof ContactSource.File file) {
-            return new FileDiscovery(Path.of(file.path()));
-        }
-        throw new AssertionError("unhandled " + source);
+    /** Always the same contact points. */
+    static Discovery listed(SortedSet<ContactPoint> contacts) {
+        Answer answer = new Answer(contacts, List.of());
+        return () -> answer;
     }
 }

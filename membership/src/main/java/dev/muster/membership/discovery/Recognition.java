@@ -1,4 +1,4 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.discovery;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.ContactPoint;
@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Finds this node among contact points that have another name for it than the others know, and says so: nobody would answer
  * there, as a node takes messages to the address only that it is known by.
  */
-final class Recognition implements Discovery {
+public final class Recognition implements Discovery {
     private final Discovery source;
     private final ContactPoint self;
     private final ContactPoint bound;
@@ -32,14 +32,14 @@ final class Recognition implements Discovery {
      * @param self where others know this node
      * @param bound where it listens
      */
-    Recognition(Discovery source, ContactPoint self, ContactPoint bound) {
+    public Recognition(Discovery source, ContactPoint self, ContactPoint bound) {
         this.source = source;
         this.self = self;
         this.bound = bound;
     }
 
     /** Where the node at {@code self} listens, that runs with {@code config}. */
-    static ContactPoint bound(ContactPoint self, Config config) {
+    public static ContactPoint bound(ContactPoint self, Config config) {
         String host = config.getString("pekko.remote.artery.bind.hostname");
         String port = config.getString("pekko.remote.artery.bind.port");
         return new ContactPoint(
@@ -48,7 +48,7 @@ final class Recognition implements Discovery {
     }
 
     /** Other names of this node's host that have been found so far. Any thread may ask. */
-    Set<HostName> aliases() {
+    public Set<HostName> aliases() {
         return aliases;
     }
 

@@ -1,4 +1,4 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.discovery;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
@@ -18,14 +18,14 @@ import java.util.regex.Pattern;
  * A file with one {@code host:port} a line, or what {@link AddressLine} reads as such; {@code #} begins a comment, and at the
  * beginning of a line {@code ;} and {@code //} do. It is read anew each time, at most 64 KiB.
  */
-final class FileDiscovery implements Discovery {
+public final class FileDiscovery implements Discovery {
     private static final int MOST_BYTES = 64 * 1_024;
     private static final int MOST_COMPLAINTS = 5;
     private static final Pattern COMMENT = Pattern.compile("^[\\s\\uFEFF]*(;|//).*|#.*");
 
     private final Path file;
 
-    FileDiscovery(Path file) {
+    public FileDiscovery(Path file) {
         this.file = file;
     }
 

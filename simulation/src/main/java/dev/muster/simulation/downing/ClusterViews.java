@@ -15,8 +15,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** What a node's downing gets to see of the gossip. */
-public final class Pictures {
-    private Pictures() {}
+public final class ClusterViews {
+    private ClusterViews() {}
 
     public static Picture of(Cast cast, Gossip gossip, SortedMap<NodeId, Status> statuses, Isolation isolation) {
         List<Voter> voters = new ArrayList<>();

@@ -1,4 +1,4 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.discovery;
 
 import dev.muster.membership.ContactPoint;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * so by the spelling of a name, which is of no account to name servers: each question has another one. Where a server does care, the name as
  * it was given has to do.
  */
-final class DnsDiscovery implements Discovery {
+public final class DnsDiscovery implements Discovery {
     /** What looks names up. */
     @FunctionalInterface
     interface Resolver {
@@ -33,7 +33,7 @@ final class DnsDiscovery implements Discovery {
     private final Resolver resolver;
     private int asked;
 
-    DnsDiscovery(String name, int port) {
+    public DnsDiscovery(String name, int port) {
         this(name, port, InetAddress::getAllByName);
     }
 

@@ -1,4 +1,4 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,8 +27,7 @@ class DiscoveryTest {
                 folder.resolve("contacts"),
                 "# first nodes\n\n 10.0.0.1:7000 \n10.0.0.2:7001 # the second\nnowhere\n10.0.0.3:0\n[::1]:7002\n");
 
-        Discovery.Answer answer =
-                Discovery.of(new ContactSource.File(file.toString())).ask();
+        Discovery.Answer answer = new FileDiscovery(file).ask();
 
         assertThat(answer.contacts())
                 .extracting(ContactPoint::toString)
@@ -50,8 +49,7 @@ class DiscoveryTest {
         Path utf16 = Files.writeString(folder.resolve("contacts16"), text, StandardCharsets.UTF_16LE);
 
         for (Path written : List.of(file, utf16)) {
-            Discovery.Answer answer =
-                    Discovery.of(new ContactSource.File(written.toString())).ask();
+            Discovery.Answer answer = new FileDiscovery(written).ask();
 
             assertThat(answer.complaints()).isEmpty();
             assertThat(answer.contacts())
@@ -63,7 +61,7 @@ class DiscoveryTest {
     @Test
     void a_file_is_read_anew_and_one_that_is_gone_or_too_long_is_no_answer() throws IOException {
         Path file = Files.writeString(folder.resolve("contacts"), "a:1\n");
-        Discovery discovery = Discovery.of(new ContactSource.File(file.toString()));
+        Discovery discovery = new FileDiscovery(file);
         assertThat(discovery.ask().contacts()).containsExactly(new ContactPoint("a", 1));
 
         Files.writeString(file, "b:1\n");
@@ -81,8 +79,7 @@ class DiscoveryTest {
     void a_file_that_is_something_else_is_not_copied_into_the_log() throws IOException {
         Path file = Files.writeString(folder.resolve("contacts"), ("secret".repeat(100) + "\n").repeat(50));
 
-        List<String> complaints =
-                Discovery.of(new ContactSource.File(file.toString())).ask().complaints();
+        List<String> complaints = new FileDiscovery(file).ask().complaints();
 
         assertThat(complaints).hasSize(6).allMatch(line -> line.length() < 300);
         assertThat(complaints.get(5)).isEqualTo("and 45 more lines like these");
@@ -147,7 +144,6 @@ class DiscoveryTest {
     void a_list_is_its_own_answer() throws IOException {
         TreeSet<ContactPoint> contacts = new TreeSet<>(List.of(new ContactPoint("a", 1)));
 
-        assertThat(Discovery.of(new ContactSource.Listed(contacts)).ask().contacts())
-                .isEqualTo(contacts);
+        assertThat(Discovery.listed(contacts).ask().contacts()).isEqualTo(contacts);
     }
 }

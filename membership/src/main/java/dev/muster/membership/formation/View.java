@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** What a node sees: its contact points, the live nodes with what they are, and since when this is so. */
-final class Picture {
+final class View {
     private static final int MOST_JOIN_NODES = 8;
 
     private final NodeId self;
@@ -21,7 +21,7 @@ final class Picture {
     private boolean hasAnswer;
     private long stableSinceNanos;
 
-    Picture(NodeId self, long nowNanos) {
+    View(NodeId self, long nowNanos) {
         this.self = self;
         this.stableSinceNanos = nowNanos;
     }

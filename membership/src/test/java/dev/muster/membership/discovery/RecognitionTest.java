@@ -1,4 +1,4 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,8 +46,7 @@ class RecognitionTest {
 
     private static Recognition listed(String host, String bindHost) {
         return new Recognition(
-                new ListedDiscovery(
-                        new TreeSet<>(List.of(new ContactPoint(host, 7_000), new ContactPoint(host, 7_001)))),
+                Discovery.listed(new TreeSet<>(List.of(new ContactPoint(host, 7_000), new ContactPoint(host, 7_001)))),
                 SELF,
                 new ContactPoint(bindHost, 7_000));
     }
