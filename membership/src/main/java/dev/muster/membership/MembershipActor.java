@@ -29,24 +29,22 @@ import org.apache.pekko.cluster.typed.Cluster;
 final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
 
     /** What the actor is told. */
-    public sealed interface Command {}
+    sealed interface Command {}
 
     /** Adds a listener; it is replayed the present first. Identity counts, so one listener may be added twice. */
-    public static final class Subscribe implements Command {
+    static final class Subscribe implements Command {
         private final Consumer<MembershipEvent> listener;
 
-        /** Adds {@code listener}. */
-        public Subscribe(Consumer<MembershipEvent> listener) {
+        Subscribe(Consumer<MembershipEvent> listener) {
             this.listener = listener;
         }
     }
 
     /** Removes what {@code subscribe} added. */
-    public record Unsubscribe(Subscribe subscribe) implements Command {}
+    record Unsubscribe(Subscribe subscribe) implements Command {}
 
     /** Ends all subscriptions. */
-    public enum Stop implements Command {
-        /** The only one. */
+    enum Stop implements Command {
         INSTANCE
     }
 
@@ -68,7 +66,7 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
     }
 
     /** An actor that keeps {@code view} current, and passes on what {@code swim} sees. */
-    public static Behavior<Command> create(MembershipView view, SwimExtension swim) {
+    static Behavior<Command> create(MembershipView view, SwimExtension swim) {
         return Behaviors.setup(context -> {
             Cluster.get(context.getSystem())
                     .subscriptions()

@@ -2,10 +2,14 @@ package dev.muster.membership.discovery;
 
 import dev.muster.membership.ContactPoint;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 
 /** A source of contact points, asked again and again by one thread at a time; an answer may take seconds. */
 public interface Discovery {
@@ -18,6 +22,19 @@ public interface Discovery {
      * @throws IOException if there is no answer; the message is for people
      */
     Answer ask() throws IOException;
+
+    /** Asks the source on {@code blocking}. */
+    default CompletionStage<Answer> askOn(Executor blocking) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return ask();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                blocking);
+    }
 
     /**
      * What a source says.

@@ -48,7 +48,7 @@ public final class Recognition implements Discovery {
     }
 
     /** Other names of this node's host that have been found so far. Any thread may ask. */
-    public Set<HostName> aliases() {
+    Set<HostName> aliases() {
         return aliases;
     }
 

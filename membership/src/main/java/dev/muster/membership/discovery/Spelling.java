@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
  * Tells which contact points are one, however each is written. A node answers to one spelling of its address only: that of the list
  * it is in, or else the normal form. Not thread safe.
  */
-public final class Spelling {
+final class Spelling {
     private final ContactPoint self;
     private final Set<HostName> aliases;
     private int turn;
@@ -25,18 +25,18 @@ public final class Spelling {
      *
      * @param aliases other names of its host, which may grow
      */
-    public Spelling(ContactPoint self, Set<HostName> aliases) {
+    Spelling(ContactPoint self, Set<HostName> aliases) {
         this.self = self;
         this.aliases = aliases;
     }
 
     /** Where nobody is seen, the other spelling is tried from now on. */
-    public void nextTurn() {
+    void nextTurn() {
         turn++;
     }
 
     /** The contact points, each as the node there is known, if it is this one or is seen, and else as it is written. */
-    public SortedSet<ContactPoint> known(Collection<ContactPoint> written, Collection<NodeId> seen) {
+    SortedSet<ContactPoint> known(Collection<ContactPoint> written, Collection<NodeId> seen) {
         return spelled(written, seen, UnaryOperator.identity());
     }
 
@@ -44,7 +44,7 @@ public final class Spelling {
      * The same, but where nobody is seen as written and in normal form by turns. Who is in the list shares its spelling with the
      * others there, and begins with that.
      */
-    public SortedSet<ContactPoint> sought(Collection<ContactPoint> written, Collection<NodeId> seen) {
+    SortedSet<ContactPoint> sought(Collection<ContactPoint> written, Collection<NodeId> seen) {
         boolean isNormal = (turn % 2 == 0) != written.stream().anyMatch(this::isSelf);
         return spelled(written, seen, isNormal ? this::normal : UnaryOperator.identity());
     }

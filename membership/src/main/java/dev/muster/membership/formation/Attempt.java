@@ -3,6 +3,8 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SortedSet;
@@ -61,11 +63,7 @@ final class Attempt {
 
     /** How many mature votes there are, this node's not included. */
     int matureVotes() {
-        int count = 0;
-        for (Message.Maturity maturity : votes.values()) {
-            count += maturity == Message.Maturity.MATURE ? 1 : 0;
-        }
-        return count;
+        return Collections.frequency(votes.values(), Message.Maturity.MATURE);
     }
 
     /** Who was asked and has not answered. */
@@ -119,9 +117,7 @@ final class Attempt {
     }
 
     /** The contact points, separated by commas. */
-    static String contacts(Iterable<ContactPoint> contacts) {
-        List<String> texts = new ArrayList<>();
-        contacts.forEach(contact -> texts.add(contact.toString()));
-        return String.join(", ", texts);
+    static String contacts(Collection<ContactPoint> contacts) {
+        return String.join(", ", contacts.stream().map(ContactPoint::toString).toList());
     }
 }

@@ -146,6 +146,15 @@ final class Candidate {
         }
     }
 
+    /** The founder tells those it invited, for as long as one of them may not know it. */
+    void confirm(long nowNanos, long clusterId, long confirmNanos, List<Output> outputs) {
+        if (attempt != null && nowNanos - attempt.startNanos() - 2 * confirmNanos < 0) {
+            tellVoters(nowNanos, new Message.Confirm(clusterId), outputs);
+        } else {
+            forget();
+        }
+    }
+
     /** Says the next thing at once. */
     void hurry(long nowNanos) {
         nextSendNanos = nowNanos;

@@ -30,32 +30,8 @@ import org.jspecify.annotations.Nullable;
  *    '--- a member of a confirmed cluster is seen --> JOINING --- joined ----------------------------> MEMBER
  * }</pre>
  *
- * <p><b>Why two clusters cannot arise</b> while {@code initialNodes} is more than half of the nodes that can vote. Let A
- * be a founder, its attempt begin at time t, T be {@code confirmWithin}, and a be {@code attemptTimeout}, at most T/4.
- *
- * <ol>
- *   <li>A forms only with votes from a majority. Two majorities share an address, so a second founder B needs a vote
- *       from an address that has voted for A.
- *   <li>The same run votes for B only when the vote for A is over: released, which A does only when it has formed nothing,
- *       or 2T after the question arrived, so after t + 2T. A later run at that address votes as <i>young</i> for 3T/2
- *       from its start, which was after its earlier run had voted, so until after t + 3T/2. A young vote counts only
- *       if <i>every</i> address of a list that is the same everywhere votes: then each runs a node that is of no cluster,
- *       and nobody is left that could be of one.
- *   <li>Until it is confirmed only A and those whose vote arrived within the attempt can be of A's cluster: nobody else is
- *       invited. A stops at t + T, and who was invited stops T after it has voted, so before t + a + T. That is T/4 before
- *       B can have its votes. Clocks are only compared with themselves, so their rates may differ by a tenth.
- *   <li>A cluster is confirmed by its founder alone, when it has {@code initialNodes} members: a majority that never votes
- *       again. So a second cluster needs members that were lost and started anew.
- * </ol>
- *
- * <p>Beyond that votes cannot help: if {@code initialNodes} is no majority, two halves that do not see each other form a
- * cluster each; and if, after a confirmation, a majority of the contact points is started anew <i>and</i> sees no member for
- * longer than 3T/2, it forms a second cluster. Where the nodes share a store it names the cluster that lives, and {@link Predecessor} says when
- * another may take its place. Elsewhere the members of the younger cluster end once they have met the older one.
- *
- * <p>Where this departs from what Pekko's bootstrap does: nobody forms because it sees nobody, the lowest address is a
- * courtesy that avoids contests and not what safety rests on, and a vote does not end when another run is seen at the
- * candidate's address, since those whom the earlier run invited may still be in its cluster.
+ * <p>Why two clusters cannot arise is argued in docs/design/formation.md. In short: a founder needs the votes of a majority, a node
+ * votes for one candidate at a time, and a cluster that is not confirmed is dissolved before any of its votes ends.
  */
 @Pure
 public final class Formation {
@@ -68,7 +44,7 @@ public final class Formation {
     private final View view;
     private final Candidate candidate;
     private final Voter voter;
-    private final Wording wording;
+    private final Announcer announcer;
     private final Elder elder = new Elder();
     private final Predecessor predecessor;
     private final long confirmNanos;
@@ -76,12 +52,8 @@ public final class Formation {
 
     private Stage stage = Stage.SEEKING;
     private SortedSet<NodeId> members = Collections.emptySortedSet();
-    private Standing.Lease lease = Standing.Lease.UNTOLD;
     private Target target = Target.NONE;
     private long nextTickNanos;
-    private @Nullable Standing described;
-    private String waiting = "";
-    private String outReason = "";
     private boolean isLeaving;
 
     /**
@@ -112,7 +84,7 @@ public final class Formation {
         this.view = new View(self, nowNanos);
         this.candidate = new Candidate(origin, settings, random, predecessor, this.off);
         this.voter = new Voter(self, settings, this.off);
-        this.wording = new Wording(candidacy, view, candidate, voter);
+        this.announcer = new Announcer(candidacy, view, candidate, voter);
         this.confirmNanos = settings.confirmWithin().toNanos();
         boolean isNeverYoung = settings.initialNodes() == 1 || off.contains(Rule.YOUNG_RUNS);
         this.matureAtNanos =
@@ -150,7 +122,7 @@ public final class Formation {
 
     /** Whether this node may act for its cluster now; matters once it is a member. */
     public List<Output> mayAct(long nowNanos, boolean hasLease) {
-        lease = hasLease ? Standing.Lease.VALID : Standing.Lease.NONE;
+        announcer.mayAct(hasLease);
         return review(nowNanos, new ArrayList<>());
     }
 
@@ -191,7 +163,7 @@ public final class Formation {
         if (from.equals(self)) {
             return outputs;
         }
-        expireVote(nowNanos);
+        voter.expire(nowNanos, stage);
         if (message instanceof Message.Ask ask) {
             answer(nowNanos, from, ask, outputs);
         } else if (message instanceof Message.Vote vote) {
@@ -199,7 +171,7 @@ public final class Formation {
         } else if (message instanceof Message.Refuse refuse) {
             candidate.note(from, refuse);
         } else if (message instanceof Message.Release release) {
-            letGo(from, release);
+            voter.released(from, release.attempt(), stage);
         } else if (message instanceof Message.Invite invite) {
             accept(nowNanos, from, invite, outputs);
         } else if (message instanceof Message.Confirm confirm) {
@@ -212,33 +184,18 @@ public final class Formation {
 
     /** What this node is. */
     public Standing standing() {
-        return described == null ? Standing.of(Standing.Kind.YOUNG) : described;
+        return announcer.standing();
     }
 
     /** What this node waits for or warns of, for people; empty when all is well. */
     public String waiting() {
-        return waiting;
+        return announcer.waiting();
     }
-
-    // ---- as one who is asked
-    // -----------------------------------------------------------------------------------------
 
     private void answer(long nowNanos, NodeId from, Message.Ask ask, List<Output> outputs) {
         Message answer = voter.answer(nowNanos, from, ask, stage, view, maturity(nowNanos));
         if (answer != null) {
             outputs.add(new Output.Send(from, answer));
-        }
-    }
-
-    private void letGo(NodeId from, Message.Release release) {
-        if (stage != Stage.INVITED) {
-            voter.released(from, release.attempt());
-        }
-    }
-
-    private void expireVote(long nowNanos) {
-        if (stage != Stage.INVITED) {
-            voter.expire(nowNanos);
         }
     }
 
@@ -260,11 +217,8 @@ public final class Formation {
         stage = !members.isEmpty() ? Stage.MEMBER : Stage.JOINING;
     }
 
-    // ---- where it stands
-    // ---------------------------------------------------------------------------------------------
-
     private List<Output> review(long nowNanos, List<Output> outputs) {
-        expireVote(nowNanos);
+        voter.expire(nowNanos, stage);
         switch (stage) {
             case SEEKING, ATTEMPTING, JOINING -> seek(nowNanos, outputs);
             case FOUNDING -> found(nowNanos, outputs);
@@ -275,10 +229,9 @@ public final class Formation {
         if (stage == Stage.FOUNDING) {
             candidate.tellVoters(nowNanos, new Message.Invite(target.clusterId()), outputs);
         } else if (stage == Stage.MEMBER) {
-            confirm(nowNanos, outputs);
+            candidate.confirm(nowNanos, target.clusterId(), confirmNanos, outputs);
         }
-        describe(nowNanos, outputs);
-        warn(nowNanos, outputs);
+        announcer.announce(nowNanos, stage, maturity(nowNanos), target, outputs);
         nextTickNanos = nextTick(nowNanos);
         return outputs;
     }
@@ -395,15 +348,6 @@ public final class Formation {
         return elder.sinceNanos() + settings.stableFor().toNanos();
     }
 
-    /** The founder tells those it invited, for as long as one of them may not know it. */
-    private void confirm(long nowNanos, List<Output> outputs) {
-        if (candidate.hasAttempt() && nowNanos - candidate.current().startNanos() - 2 * confirmNanos < 0) {
-            candidate.tellVoters(nowNanos, new Message.Confirm(target.clusterId()), outputs);
-        } else {
-            candidate.forget();
-        }
-    }
-
     private void aim(Target next, List<Output> outputs) {
         target = next;
         outputs.add(new Output.Join(next.clusterId(), next.nodes()));
@@ -416,7 +360,7 @@ public final class Formation {
 
     private void out(String why) {
         stage = off.contains(Rule.ONCE_A_MEMBER) ? Stage.SEEKING : Stage.OUT;
-        outReason = why;
+        announcer.out(why);
         members = Collections.emptySortedSet();
         candidate.forget();
         if (stage == Stage.OUT) {
@@ -426,38 +370,6 @@ public final class Formation {
 
     private Message.Maturity maturity(long nowNanos) {
         return nowNanos - matureAtNanos >= 0 || predecessor.isRead() ? Message.Maturity.MATURE : Message.Maturity.YOUNG;
-    }
-
-    // ---- what others and people are told
-    // -----------------------------------------------------------------------------
-
-    private void describe(long nowNanos, List<Output> outputs) {
-        Standing next = standing(nowNanos);
-        if (!next.equals(described)) {
-            described = next;
-            outputs.add(new Output.Describe(next));
-        }
-    }
-
-    private Standing standing(long nowNanos) {
-        return switch (stage) {
-            case FOUNDING, INVITED -> Standing.forming(target.clusterId());
-            case MEMBER -> Standing.member(target.clusterId(), lease);
-            case OUT -> Standing.of(Standing.Kind.OUT);
-            case SEEKING, ATTEMPTING, JOINING ->
-                Standing.of(
-                        maturity(nowNanos) == Message.Maturity.YOUNG
-                                ? Standing.Kind.YOUNG
-                                : view.isContact() ? Standing.Kind.UNFORMED : Standing.Kind.JOINER);
-        };
-    }
-
-    private void warn(long nowNanos, List<Output> outputs) {
-        String next = wording.of(nowNanos, stage, maturity(nowNanos), target, outReason);
-        if (!next.equals(waiting)) {
-            waiting = next;
-            outputs.add(new Output.Waiting(next));
-        }
     }
 
     private long nextTick(long nowNanos) {

@@ -1,10 +1,10 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.ClusterRecord;
-import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.discovery.ContactSearch;
 import dev.muster.membership.discovery.Discovery;
-import dev.muster.membership.discovery.Spelling;
+import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.lease.DowningExtension;
 import dev.muster.membership.lease.Records;
 import dev.muster.membership.log.OneLineLogger;
@@ -15,10 +15,7 @@ import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -47,9 +44,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Drives {@link Formation}: asks for contact points, passes on what SWIM and Pekko say, carries its outputs out. */
 final class FormationActor extends AbstractBehavior<FormationActor.Command> implements Output.Handler {
-    /** How many contact points that the source names no more are still looked for. */
-    private static final int MOST_FORMER_CONTACTS = 64;
-
     private static final int MOST_PATIENCE_FACTOR = 3;
     private static final Duration LEASE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration WORTH_TELLING = Duration.ofSeconds(5);
@@ -91,7 +85,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
      *
      * @param formation the machine, from now on the actor's own
      * @param discovery asked on {@code blocking}, one question at a time
-     * @param spelling tells contact points that are one, from now on the actor's own
+     * @param search which contact points are looked for, from now on the actor's own
      * @param admission completes once this node may join those nodes; never, if it must not
      * @param status where others read how it goes
      * @param records what the store keeps of the cluster; null where none does
@@ -106,7 +100,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
             Cluster cluster,
             DowningExtension lease,
             Discovery discovery,
-            Spelling spelling,
+            ContactSearch search,
             Executor blocking,
             Function<List<NodeId>, CompletionStage<?>> admission,
             FormationStatus status,
@@ -117,8 +111,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     private final TimerScheduler<Command> timers;
     private final SortedMap<NodeId, Standing> group = new TreeMap<>();
     private final Set<NodeId> members = new TreeSet<>();
-    private final LinkedHashSet<ContactPoint> sought = new LinkedHashSet<>();
-    private final Spelling spelling;
+    private final ContactSearch search;
     private Output.@Nullable Join join;
     private ClusterRecord known = ClusterRecord.NONE;
 
@@ -127,7 +120,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         context.setLoggerName(FormationActor.class);
         this.setup = setup;
         this.formation = setup.formation();
-        this.spelling = setup.spelling();
+        this.search = setup.search();
         this.timers = timers;
         timers.startTimerWithFixedDelay(Timer.LEASE, LEASE_INTERVAL);
         ask();
@@ -169,25 +162,15 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     // ---- contact points
-    // ----------------------------------------------------------------------------------------------
 
     private Behavior<Command> ask() {
-        Discovery discovery = setup.discovery();
         timers.startSingleTimer(
                 Timer.OVERDUE, setup.settings().discoveryInterval().multipliedBy(MOST_PATIENCE_FACTOR));
         getContext()
                 .pipeToSelf(
-                        CompletableFuture.supplyAsync(() -> askNow(discovery), setup.blocking()),
+                        setup.discovery().askOn(setup.blocking()),
                         (answer, failure) -> answer != null ? new Answered(answer) : new Unanswered(reason(failure)));
         return this;
-    }
-
-    private static Discovery.Answer askNow(Discovery discovery) {
-        try {
-            return discovery.ask();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     private static String reason(@Nullable Throwable failure) {
@@ -199,22 +182,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     private Behavior<Command> take(Discovery.Answer answer) {
-        answer.contacts().forEach(sought::remove);
-        while (sought.size() > MOST_FORMER_CONTACTS) {
-            sought.remove(sought.iterator().next());
-        }
-        sought.addAll(answer.contacts());
-        seekOthers();
-        setup.status().contacts(spelling.sought(answer.contacts(), group.keySet()));
-        spelling.nextTurn();
+        setup.status().contacts(search.answered(answer.contacts(), group.keySet()));
         askLater(String.join("; ", answer.complaints()));
-        return carryOut(formation.discovered(now(), spelling.known(answer.contacts(), group.keySet())));
-    }
-
-    private void seekOthers() {
-        List<ContactPoint> others = new ArrayList<>(spelling.sought(sought, group.keySet()));
-        others.remove(setup.self().contactPoint());
-        setup.swim().seek(others);
+        return carryOut(formation.discovered(now(), search.known(answer.contacts(), group.keySet())));
     }
 
     /** The question has ended, with or without an answer; what was known before stays. */
@@ -238,17 +208,12 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     // ---- what others say
-    // ---------------------------------------------------------------------------------------------
 
     private Behavior<Command> receive(ControlFrame frame) {
         setup.transport()
                 .read(frame, setup.codec()::isOurs, setup.codec()::decode)
-                .ifPresent(this::receive);
+                .ifPresent(packet -> carryOut(formation.receive(now(), packet.from(), packet.message())));
         return this;
-    }
-
-    private void receive(Packet packet) {
-        carryOut(formation.receive(now(), packet.from(), packet.message()));
     }
 
     private Behavior<Command> learn(Fact fact) {
@@ -286,7 +251,6 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     // ---- carrying out
-    // ------------------------------------------------------------------------------------------------
 
     private Behavior<Command> carryOut(List<Output> outputs) {
         outputs.forEach(output -> output.handledBy(this));
@@ -328,8 +292,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     private Behavior<Command> join(Admitted admitted) {
         if (admitted.join().equals(join)) {
-            List<Address> addresses = new ArrayList<>();
-            admitted.join().members().forEach(node -> addresses.add(addressOf(node)));
+            List<Address> addresses = admitted.join().members().stream()
+                    .map(setup.transport()::addressOf)
+                    .toList();
             OneLineLogger.of(getContext())
                     .info(
                             "Joins the cluster [{}] through {}",
@@ -345,11 +310,6 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     private Behavior<Command> stayOut(NotAdmitted refused) {
         OneLineLogger.of(getContext()).warn("This node does not join: {}", refused.why());
         return this;
-    }
-
-    private Address addressOf(NodeId node) {
-        Address self = setup.cluster().selfAddress();
-        return new Address(self.protocol(), self.system(), node.host(), node.port());
     }
 
     @Override
@@ -385,7 +345,6 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     // ---- the record in the store
-    // -------------------------------------------------------------------------------------
 
     @Override
     public void readRecord(Output.ReadRecord output) {
@@ -408,20 +367,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                         (seen, failure) -> seen != null ? new Recorded(seen) : new Unrecorded(reason(failure)));
     }
 
-    /**
-     * Members in the record are looked for like contact points, so a node whose only contact point is itself finds its
-     * cluster.
-     */
     private Behavior<Command> take(Records.Seen seen) {
         known = seen.record();
-        List<ContactPoint> voters = seen.record().voters().stream()
-                .limit(MOST_FORMER_CONTACTS)
-                .map(NodeId::contactPoint)
-                .filter(contact -> !contact.equals(setup.self().contactPoint()))
-                .toList();
-        if (sought.addAll(voters)) {
-            seekOthers();
-        }
+        search.recorded(known.voters(), group.keySet());
         return carryOut(formation.recordIs(now(), seen.record(), seen.closed()));
     }
 

@@ -1,11 +1,13 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.Message.Reason;
 import dev.muster.membership.wire.ClusterFrames;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
+import java.util.List;
 
 /**
  * {@link Packet}s as bytes: version, cluster name, sender, kind, attempt, then the fields of the kind. Bytes behind them are fields of a later
@@ -23,10 +25,8 @@ public final class FormationCodec {
     private static final int RELEASE = 4;
     private static final int INVITE = 5;
     private static final int CONFIRM = 6;
-    private static final int VOTED = 1;
-    private static final int CLUSTER = 2;
-    private static final int OUT = 3;
-    private static final int INITIAL_NODES = 4;
+    /** In the order of their codes. */
+    private static final List<Reason> REASONS = List.of(Reason.VOTED, Reason.CLUSTER, Reason.OUT, Reason.INITIAL_NODES);
 
     private final ClusterFrames frames;
 
@@ -49,7 +49,9 @@ public final class FormationCodec {
         } else if (message instanceof Message.Vote vote) {
             head(frame, VOTE, vote).varint(vote.maturity() == Message.Maturity.MATURE ? 1 : 0);
         } else if (message instanceof Message.Refuse refuse) {
-            head(frame, REFUSE, refuse).varint(code(refuse.reason())).node(refuse.holder());
+            head(frame, REFUSE, refuse)
+                    .varint(REASONS.indexOf(refuse.reason()) + 1L)
+                    .node(refuse.holder());
         } else if (message instanceof Message.Release release) {
             head(frame, RELEASE, release);
         } else if (message instanceof Message.Invite invite) {
@@ -94,30 +96,11 @@ public final class FormationCodec {
             case VOTE ->
                 new Message.Vote(
                         attempt, frame.varintAtMost(1) == 1 ? Message.Maturity.MATURE : Message.Maturity.YOUNG);
-            case REFUSE -> new Message.Refuse(attempt, reason((int) frame.varintAtMost(INITIAL_NODES)), frame.node());
+            case REFUSE -> new Message.Refuse(attempt, frame.oneOf(REASONS), frame.node());
             case RELEASE -> new Message.Release(attempt);
             case INVITE -> new Message.Invite(attempt);
             case CONFIRM -> new Message.Confirm(attempt);
             default -> throw new MalformedFrameException("kind must be between 1 and 6, was " + kind);
-        };
-    }
-
-    private static int code(Message.Reason reason) {
-        return switch (reason) {
-            case VOTED -> VOTED;
-            case CLUSTER -> CLUSTER;
-            case OUT -> OUT;
-            case INITIAL_NODES -> INITIAL_NODES;
-        };
-    }
-
-    private static Message.Reason reason(int code) {
-        return switch (code) {
-            case VOTED -> Message.Reason.VOTED;
-            case CLUSTER -> Message.Reason.CLUSTER;
-            case OUT -> Message.Reason.OUT;
-            case INITIAL_NODES -> Message.Reason.INITIAL_NODES;
-            default -> throw new MalformedFrameException("reason must be between 1 and 4, was " + code);
         };
     }
 
@@ -132,4 +115,12 @@ public final class FormationCodec {
         }
         return value;
     }
+
+    /**
+     * A message with its sender.
+     *
+     * @param from who sent it
+     * @param message what it says
+     */
+    public record Packet(NodeId from, Message message) {}
 }

@@ -2,8 +2,8 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
+import dev.muster.membership.discovery.ContactSearch;
 import dev.muster.membership.discovery.Recognition;
-import dev.muster.membership.discovery.Spelling;
 import dev.muster.membership.lease.DowningConfig;
 import dev.muster.membership.lease.DowningExtension;
 import dev.muster.membership.lease.DowningSettings;
@@ -19,14 +19,11 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterEvent;
 import org.jspecify.annotations.Nullable;
 
 /** Puts the parts of formation together. */
@@ -60,13 +57,10 @@ public final class FormationStart {
                 WrittenContacts.discoveryOf(settings.source()),
                 self.contactPoint(),
                 Recognition.bound(self.contactPoint(), system.settings().config()));
+        Origin origin = new Origin(self, System.nanoTime(), Instant.now().getEpochSecond());
         FormationActor.Setup setup = new FormationActor.Setup(
                 self,
-                new Formation(
-                        new Origin(self, System.nanoTime(), Instant.now().getEpochSecond()),
-                        settings,
-                        longestLease,
-                        new SecureRandom()),
+                new Formation(origin, settings, longestLease, new SecureRandom()),
                 settings,
                 new FormationCodec(swim.clusterName()),
                 new ControlTransport(system, ACTOR_NAME),
@@ -74,17 +68,12 @@ public final class FormationStart {
                 Cluster.get(system),
                 DowningExtension.get(system),
                 recognition,
-                new Spelling(self.contactPoint(), recognition.aliases()),
+                new ContactSearch(self.contactPoint(), recognition, swim::seek),
                 blocking,
                 admission,
                 status,
                 records);
-        system.systemActorOf(
-                Adapter.props(
-                        () -> ControlTransport.receiving(
-                                FormationActor.Command.class, following(setup), FormationActor.Received::new),
-                        DispatcherSelector.fromConfig(SwimExtension.DISPATCHER)),
-                ACTOR_NAME);
+        system.systemActorOf(props(setup), ACTOR_NAME);
         return status;
     }
 
@@ -99,12 +88,8 @@ public final class FormationStart {
         return downing.countsByRecord() ? downing.lease().plus(downing.guard()) : null;
     }
 
-    private static Behavior<FormationActor.Command> following(FormationActor.Setup setup) {
-        return Behaviors.setup(context -> {
-            ActorRef follower = Adapter.toClassic(
-                    context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, FormationActor.Followed::new));
-            setup.cluster()
-                    .subscribe(follower, ClusterEvent.initialStateAsEvents(), ClusterEvent.ClusterDomainEvent.class);
+    private static Props props(FormationActor.Setup setup) {
+        Behavior<FormationActor.Command> listening = Behaviors.setup(context -> {
             setup.swim().listen(output -> {
                 if (output instanceof Output.Changed changed) {
                     context.getSelf().tell(new FormationActor.Learned(changed.after()));
@@ -112,5 +97,7 @@ public final class FormationStart {
             });
             return FormationActor.create(setup);
         });
+        return SwimExtension.props(
+                FormationActor.Command.class, FormationActor.Received::new, FormationActor.Followed::new, listening);
     }
 }

@@ -80,28 +80,20 @@ public sealed interface Output {
 
     /** One method per kind of output, so a shell that forgets one does not compile. */
     interface Handler {
-        /** See {@link Send}. */
         void send(Send output);
 
-        /** See {@link Form}. */
         void form(Form output);
 
-        /** See {@link Join}. */
         void join(Join output);
 
-        /** See {@link Describe}. */
         void describe(Describe output);
 
-        /** See {@link Dissolve}. */
         void dissolve(Dissolve output);
 
-        /** See {@link Waiting}. */
         void waiting(Waiting output);
 
-        /** See {@link ReadRecord}. */
         void readRecord(ReadRecord output);
 
-        /** See {@link WriteRecord}. */
         void writeRecord(WriteRecord output);
     }
 }

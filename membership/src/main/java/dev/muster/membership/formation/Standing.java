@@ -1,5 +1,6 @@
 package dev.muster.membership.formation;
 
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
@@ -98,10 +99,7 @@ public record Standing(Kind kind, long clusterId, Lease lease) {
     /** The kind, the cluster, and the lease if it is told. */
     public byte[] toBytes() {
         byte[] bytes = new byte[lease == Lease.UNTOLD ? BYTES : BYTES + 1];
-        bytes[0] = (byte) kind.code;
-        for (int index = 0; index < Long.BYTES; index++) {
-            bytes[1 + index] = (byte) (clusterId >>> (56 - 8 * index));
-        }
+        ByteBuffer.wrap(bytes).put((byte) kind.code).putLong(clusterId);
         if (lease != Lease.UNTOLD) {
             bytes[BYTES] = lease == Lease.VALID ? LEASE_VALID : LEASE_NONE;
         }
@@ -116,10 +114,7 @@ public record Standing(Kind kind, long clusterId, Lease lease) {
         if (bytes.length < BYTES) {
             return Optional.empty();
         }
-        long clusterId = 0;
-        for (int index = 0; index < Long.BYTES; index++) {
-            clusterId = clusterId << 8 | (bytes[1 + index] & 0xFF);
-        }
+        long clusterId = ByteBuffer.wrap(bytes).getLong(1);
         for (Kind kind : Kind.values()) {
             if (kind.code == bytes[0] && kind.hasCluster() == (clusterId != 0)) {
                 return Optional.of(new Standing(kind, clusterId, kind == Kind.MEMBER ? lease(bytes) : Lease.UNTOLD));

@@ -64,16 +64,17 @@ final class Voter {
                 : new Message.Refuse(ask.attempt(), Message.Reason.VOTED, given.to());
     }
 
-    /** The candidate needs the vote no more. */
-    void released(NodeId from, long attempt) {
-        if (promise != null && promise.isFor(from, attempt)) {
+    /** The candidate needs the vote no more. Whoever is invited stays bound. */
+    void released(NodeId from, long attempt, Stage stage) {
+        if (stage != Stage.INVITED && isFor(from, attempt)) {
             promise = null;
         }
     }
 
-    /** Ends a vote that has expired. */
-    void expire(long nowNanos) {
-        if (promise != null
+    /** Ends a vote that has expired, unless this node is invited. */
+    void expire(long nowNanos, Stage stage) {
+        if (stage != Stage.INVITED
+                && promise != null
                 && nowNanos - promise.sinceNanos() - settings.voteFor().toNanos() >= 0) {
             promise = null;
         }
@@ -86,7 +87,7 @@ final class Voter {
 
     /** Whether the vote is for this attempt and its invitation would still count. */
     boolean mayFollow(long nowNanos, NodeId candidate, long attempt) {
-        return promise != null && promise.isFor(candidate, attempt) && nowNanos - invitationEndNanos() < 0;
+        return isFor(candidate, attempt) && nowNanos - invitationEndNanos() < 0;
     }
 
     /** Whether the vote is for this attempt. */

@@ -4,19 +4,14 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Judgement;
-import dev.muster.membership.downing.KeepMajority;
-import dev.muster.membership.downing.LeaseMajority;
-import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Split;
-import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.downing.Verdict;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.Deaths.Port;
+import dev.muster.membership.lease.Message.Claim;
 import dev.muster.membership.wire.Pure;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -48,7 +43,6 @@ import java.util.TreeSet;
 public final class Downing {
     private final NodeId self;
     private final DowningSettings settings;
-    private final Strategy strategy;
     private final Set<Rule> off;
     private final LeaseHolder holder;
     private final Deaths deaths;
@@ -58,8 +52,7 @@ public final class Downing {
     private final ExternalLease external;
     private final Electorate electorate;
     private final Recorder recorder;
-    private final Decisions decisions = new Decisions();
-    private final SortedSet<NodeId> cleared = new TreeSet<>();
+    private final Decisions decisions;
 
     private Picture picture = Picture.EMPTY;
     private Judgement judgement;
@@ -79,7 +72,6 @@ public final class Downing {
     public Downing(NodeId self, DowningSettings settings, long nowNanos, Set<Rule> off) {
         this.self = self;
         this.settings = settings;
-        this.strategy = settings.strategy();
         this.off = EnumSet.noneOf(Rule.class);
         this.off.addAll(off);
         this.deaths = new Deaths(settings.renewInterval().toNanos());
@@ -93,9 +85,9 @@ public final class Downing {
                 settings.lease().plus(settings.guard()).toNanos(),
                 nowNanos);
         this.victims = new Victims(self, settings, deaths, this.off, nowNanos);
-        this.external =
-                new ExternalLease(strategy instanceof LeaseMajority majority ? majority.releaseAfter() : Duration.ZERO);
-        this.judgement = Judgement.of(picture, strategy);
+        this.external = new ExternalLease(settings.strategy());
+        this.decisions = new Decisions(self, deaths, fence, holder, grantor, this.off);
+        this.judgement = Judgement.of(picture, settings.strategy());
         this.renewNanos = nowNanos;
         this.toldUntilNanos = nowNanos;
     }
@@ -111,7 +103,7 @@ public final class Downing {
         Picture last = picture;
         picture = next;
         electorate.look(next.census());
-        judgement = Judgement.of(next, strategy());
+        judgement = Judgement.of(next, recorder.strategy(picture.census()));
         doubted = next.doubted();
         holder.look(nowNanos, next.census());
         deaths.look(next);
@@ -121,7 +113,7 @@ public final class Downing {
         }
         for (Voter voter : last.census().voters()) {
             if (next.census().find(voter.node()).isEmpty()) {
-                removed(nowNanos, voter, outputs);
+                decisions.removed(nowNanos, voter, outputs);
             }
         }
         forgetRemoved();
@@ -135,15 +127,16 @@ public final class Downing {
      */
     public List<Output> recorded(long nowNanos, ClusterRecord present) {
         List<Output> outputs = new ArrayList<>();
-        if (!isOfThis(present) && isRecorded()) {
+        boolean isOfThis = recorder.isOfThis(present, picture.census());
+        if (!isOfThis && !electorate.record().voters().isEmpty()) {
             lose(nowNanos, outputs);
-        } else if (!isOfThis(present)) {
+        } else if (!isOfThis) {
             long gone =
                     present.voters().stream().filter(picture::isAnotherThere).count();
             boolean isGone = 2 * gone >= present.voters().size();
             learn(nowNanos, isGone ? present.without() : ClusterRecord.NONE, outputs);
         } else if (learn(nowNanos, present, outputs)) {
-            tellOf(present, recorder.awareAmong(picture.census().present()), outputs);
+            recorder.tellOf(present, picture.census().present(), outputs);
         }
         recorder.answered();
         return advance(nowNanos, outputs);
@@ -161,11 +154,7 @@ public final class Downing {
         if (picture.census().isIn(from)) {
             if (message instanceof Message.Renew renewal) {
                 grantor.renewed(nowNanos, from, renewal, decisions.inherited(), outputs);
-                recorder.heard(from, renewal.record());
-                if (renewal.record() != Message.NO_RECORDS
-                        && renewal.record() < electorate.record().revision()) {
-                    tellOf(electorate.record(), List.of(from), outputs);
-                }
+                recorder.renewed(from, renewal.record(), outputs);
             } else if (message instanceof Message.Vote vote) {
                 recorder.heard(from, vote.record());
                 voted(nowNanos, from, vote);
@@ -265,9 +254,6 @@ public final class Downing {
         return next;
     }
 
-    // ---- as a node that wants to act
-    // ---------------------------------------------------------------------------------
-
     private void renew(long nowNanos, List<Output> outputs) {
         number++;
         SortedMap<NodeId, Claim.Kind> kinds = fence.claims();
@@ -277,7 +263,7 @@ public final class Downing {
                 new Message.Renew(number, claims, electorate.record().revision());
         grantor.claims(renewal, kinds);
         for (NodeId node : picture.census().present()) {
-            if (!node.equals(self) && !isDead(node)) {
+            if (!node.equals(self) && !deaths.isDead(node)) {
                 outputs.add(new Output.Send(node, renewal));
             }
         }
@@ -294,36 +280,13 @@ public final class Downing {
         }
     }
 
-    // ---- as one who is recorded
-    // --------------------------------------------------------------------------------------
-
-    private boolean isRecorded() {
-        return !electorate.record().voters().isEmpty();
-    }
-
-    /** Whoever shares a member with this cluster is this cluster, as no run is a member twice. */
-    private boolean isOfThis(ClusterRecord present) {
-        return present.voters().isEmpty()
-                || present.voters().contains(self)
-                || present.voters().stream()
-                        .anyMatch(voter -> picture.census().find(voter).isPresent());
-    }
-
-    /** Where all members count by the record, the store decides which of two halves goes on. */
-    private Strategy strategy() {
-        return strategy instanceof KeepMajority majority
-                        && recorder.areAware(picture.census().present())
-                ? new KeepMajority(majority.role(), KeepMajority.Ties.STORE)
-                : strategy;
-    }
-
     private boolean learn(long nowNanos, ClusterRecord next, List<Output> outputs) {
         if (!electorate.learn(next)) {
             return false;
         }
         grantor.votersChanged(nowNanos);
         renewNanos = nowNanos;
-        judgement = Judgement.of(picture, strategy());
+        judgement = Judgement.of(picture, recorder.strategy(picture.census()));
         SortedSet<NodeId> struck = picture.census().staying();
         struck.retainAll(next.out());
         if (struck.remove(self)) {
@@ -339,53 +302,28 @@ public final class Downing {
         }
     }
 
-    private static void tellOf(ClusterRecord record, Collection<NodeId> members, List<Output> outputs) {
-        members.forEach(node -> outputs.add(new Output.Send(node, new Message.Recorded(record))));
-    }
-
-    /** Half of the voters are no quorum without the others, unless the store strikes these out. */
-    private void strikeOut(long nowNanos, List<Output> outputs) {
-        SortedSet<NodeId> others = new TreeSet<>(fence.claims().keySet());
-        if (others.isEmpty()) {
-            return;
-        }
-        SortedSet<NodeId> rest = Split.without(picture.census().present(), others);
-        SortedSet<NodeId> agreed = fence.agreedOnAll(rest);
-        agreed.add(self);
-        boolean mayBreakTies = recorder.areAware(picture.census().present()) || strategy.holds(picture.census(), rest);
-        // One whom a quorum is about to down could get a lease again from the rest, who need not know of that.
-        SortedSet<NodeId> cleared = fence.clearedElsewhere(rest);
-        cleared.addAll(grantor.cleared());
-        if (mayBreakTies && Collections.disjoint(rest, cleared) && !holder.isQuorum(rest)) {
-            recorder.strike(nowNanos, picture.census(), others, agreed, outputs);
-        }
-    }
-
-    // ---- as the one who downs
-    // ----------------------------------------------------------------------------------------
-
     private List<Output> advance(long nowNanos, List<Output> outputs) {
         if (isOver || !picture.census().isIn(self)) {
             holder.end(nowNanos);
         } else {
             victims.look(nowNanos, picture);
-            tryPorts(nowNanos, outputs);
-            noteCleared(outputs);
+            decisions.tryPorts(nowNanos, picture.census(), doubted, outputs);
+            decisions.noteCleared(picture.census(), outputs);
             SortedSet<NodeId> dead = deaths.among(picture.census());
             if (holder.bury(nowNanos, dead, Split.without(picture.census().present(), dead))) {
                 grantor.votersChanged(nowNanos);
             }
-            decisions.review(this::isGrounded);
+            decisions.review(picture.census(), judgement);
             if (claim(nowNanos) || nowNanos - renewNanos >= 0) {
                 renew(nowNanos, outputs);
             }
-            strikeOut(nowNanos, outputs);
+            recorder.strike(nowNanos, picture.census(), fence, decisions, outputs);
             if (electorate.isLast(picture.census())) {
                 holder.end(nowNanos); // others may form the next cluster as soon as nobody is recorded
             }
             recorder.follow(nowNanos, picture.census(), holder.isEntitled(nowNanos), outputs);
             decide(nowNanos, outputs);
-            downWhoIsKnown(nowNanos, outputs);
+            decisions.downWhoIsKnown(nowNanos, outputs);
             tellWhetherEntitled(nowNanos, outputs);
             holder.groundToEnd(nowNanos, judgement).ifPresent(ground -> end(nowNanos, ground, List.of(self), outputs));
             external.tick(nowNanos, !judgement.victims().isEmpty(), outputs);
@@ -397,10 +335,7 @@ public final class Downing {
         return outputs;
     }
 
-    /**
-     * Tells once that this node may act, and once that it may not. An exiting node has handed over everything, and
-     * needs no lease.
-     */
+    /** Tells once that this node may act, and once that it may not. An exiting node has handed over everything, and needs no lease. */
     private void tellWhetherEntitled(long nowNanos, List<Output> outputs) {
         boolean isEntitled = holder.isEntitled(nowNanos);
         if (isEntitled && !wasEntitled) {
@@ -415,151 +350,40 @@ public final class Downing {
         return fence.claim(victims.claims(nowNanos, picture, judgement, decisions, recorder.struck()), number + 1);
     }
 
-    /**
-     * The port of a member soon shows whether it is dead, if SWIM or Pekko doubts it or somebody else has downed it.
-     * It also shows that a member is alive after all: nobody speaks to the dead, so two nodes that take each other for
-     * dead would never find out.
-     */
-    private void tryPorts(long nowNanos, List<Output> outputs) {
-        SortedSet<NodeId> questionable = deaths.among(picture.census());
-        questionable.addAll(doubted);
-        questionable.addAll(deaths.latelyParted(nowNanos));
-        for (NodeId node : questionable) {
-            boolean isDown = !picture.census().isIn(node);
-            if (isDown && isDead(node)) {
-                cleared(node, outputs);
-            } else if (!(isDown && cleared.contains(node)) && !node.equals(self) && deaths.isDue(nowNanos, node)) {
-                outputs.add(new Output.Try(node));
-            }
-        }
-    }
-
     private void decide(long nowNanos, List<Output> outputs) {
-        List<NodeId> dead = new ArrayList<>();
-        List<NodeId> accused = new ArrayList<>();
-        fence.claims().forEach((node, kind) -> {
-            switch (kind) {
-                case DEAD, VOUCHED -> dead.add(node);
-                case ACCUSED -> accused.add(node);
-                case CLEARED -> {}
-            }
-        });
-        dead.removeIf(node -> !isClear(nowNanos, node) && !off.contains(Rule.QUORUM_FOR_THE_DEAD));
-        boolean isAllClear = accused.stream().allMatch(node -> isClear(nowNanos, node));
-        if (!dead.isEmpty() && isAdmitted(nowNanos, outputs)) {
-            decide(nowNanos, Decision.Ground.CRASH, dead, outputs);
-        }
-        if (!accused.isEmpty()
-                && (isAllClear || off.contains(Rule.LEASE_BEFORE_REMOVAL))
-                && isAdmitted(nowNanos, outputs)) {
-            decide(nowNanos, Decision.Ground.SPLIT, accused, outputs);
-        }
-    }
-
-    /**
-     * Whether a quorum says that {@code node} can hold no lease of theirs, and has been a quorum for long enough to
-     * know.
-     */
-    private boolean isClear(long nowNanos, NodeId node) {
-        return grantor.leftNanos(nowNanos, node) == 0 && holder.isQuorum(votersFor(nowNanos, node));
-    }
-
-    /** The voters of which {@code node} can hold no lease. Those that may be out already have no say. */
-    private SortedSet<NodeId> votersFor(long nowNanos, NodeId node) {
-        SortedSet<NodeId> voters = fence.clearFor(nowNanos, node);
-        voters.removeAll(grantor.cleared());
-        voters.removeAll(decisions.inherited());
-        voters.add(self);
-        return voters;
-    }
-
-    private boolean isAdmitted(long nowNanos, List<Output> outputs) {
-        return !(strategy instanceof LeaseMajority majority)
-                || external.isHeld(nowNanos, majority.delay(new Split(picture.census(), judgement.victims())), outputs);
+        List<NodeId> dead = decisions.dueDead(nowNanos);
+        List<NodeId> accused = decisions.dueAccused(nowNanos);
+        decide(nowNanos, Decision.Ground.CRASH, dead, outputs);
+        decide(nowNanos, Decision.Ground.SPLIT, accused, outputs);
     }
 
     /** The victims can act no more. A quorum has to know that before Pekko does. */
     private void decide(long nowNanos, Decision.Ground ground, List<NodeId> condemned, List<Output> outputs) {
+        if (condemned.isEmpty() || !external.admits(nowNanos, picture.census(), judgement.victims(), outputs)) {
+            return;
+        }
         List<NodeId> ordered = victims.inOrder(nowNanos, condemned);
-        decisions.add(new Decision(self, ground, ordered, strategy(), judgement, picture));
+        decisions.add(new Decision(self, ground, ordered, recorder.strategy(picture.census()), judgement, picture));
         claim(nowNanos);
         renew(nowNanos, outputs);
-    }
-
-    /** Whether the victims are still to be downed: some may have turned up again, or be out already. */
-    private boolean isGrounded(Decision decision) {
-        return decision.victims().stream()
-                .allMatch(node -> picture.census().isIn(node)
-                        && (isDead(node)
-                                || judgement.victims().contains(node)
-                                || decisions.inherited().contains(node)));
-    }
-
-    private void downWhoIsKnown(long nowNanos, List<Output> outputs) {
-        for (Decision decision : decisions.takeKnown(waiting -> isKnown(nowNanos, waiting))) {
-            decision.victims().forEach(node -> cleared(node, outputs));
-            outputs.add(new Output.Down(decision));
-        }
-    }
-
-    private boolean isKnown(long nowNanos, Decision decision) {
-        return decision.victims().stream().allMatch(node -> holder.isQuorum(votersFor(nowNanos, node)))
-                || (decision.ground() == Decision.Ground.CRASH && off.contains(Rule.QUORUM_FOR_THE_DEAD));
-    }
-
-    /** Nobody needs to wait for a member that is down and was cleared by somebody. */
-    private void noteCleared(List<Output> outputs) {
-        for (NodeId node : grantor.cleared()) {
-            if (!picture.census().isIn(node)) {
-                cleared(node, outputs);
-            }
-        }
-    }
-
-    private void cleared(NodeId node, List<Output> outputs) {
-        if (cleared.add(node)) {
-            outputs.add(new Output.Cleared(node));
-        }
     }
 
     /** This node ends, and names the others on its side that end, too. */
     private void end(long nowNanos, Decision.Ground ground, List<NodeId> here, List<Output> outputs) {
         isOver = true;
         holder.end(nowNanos);
-        outputs.add(new Output.Down(new Decision(self, ground, here, strategy(), judgement, picture)));
-    }
-
-    // ---- who comes and goes
-    // ------------------------------------------------------------------------------------------
-
-    /** Whether somebody who is removed has ended or can act no more; else nobody may take its place yet. */
-    private void removed(long nowNanos, Voter voter, List<Output> outputs) {
-        NodeId node = voter.node();
-        boolean hasLeft = voter.phase() == Phase.EXITING && !grantor.isAbandoned(node);
-        boolean isCleared = cleared.contains(node) || grantor.cleared().contains(node) || isDead(node);
-        if (!hasLeft && !isCleared && !node.equals(self)) {
-            long untilNanos = nowNanos + settings.lease().plus(settings.guard()).toNanos();
-            outputs.add(new Output.Unfenced(node, untilNanos));
-        }
-        if (hasLeft) {
-            holder.excuse(node);
-        }
+        outputs.add(new Output.Down(
+                new Decision(self, ground, here, recorder.strategy(picture.census()), judgement, picture)));
     }
 
     private void forgetRemoved() {
         SortedSet<NodeId> members = new TreeSet<>();
         picture.census().voters().forEach(voter -> members.add(voter.node()));
-        decisions.inherit(grantor.clearedByOthersThan(members));
         decisions.retain(members);
         grantor.retain(members);
         deaths.retain(members);
         fence.retain(members);
-        cleared.retainAll(members);
         recorder.retain(members);
-    }
-
-    private boolean isDead(NodeId node) {
-        return deaths.isDead(node);
     }
 
     /** Whether this node may act. */

@@ -11,12 +11,7 @@ import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -65,25 +60,22 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     private record Recorded(ClusterRecord present) implements Command {}
 
-    private enum Unrecorded implements Command {
-        INSTANCE
-    }
+    record Tried(NodeId node, Port port) implements Command {}
 
-    private record Tried(NodeId node, Port port) implements Command {}
-
-    private record Parted(NodeId node) implements Command {}
+    record Parted(NodeId node) implements Command {}
 
     private record Quarantined(NodeId by) implements Command {}
+
+    private enum Answer implements Command {
+        UNRECORDED,
+        ACQUIRED,
+        DENIED
+    }
 
     private enum Timer implements Command {
         TICK,
         ACQUIRE,
         ASK_STORE
-    }
-
-    private enum Acquisition implements Command {
-        ACQUIRED,
-        DENIED
     }
 
     /**
@@ -92,7 +84,6 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
      * @param blocking where ports are tried
      * @param external the lease outside of the cluster; null where the strategy needs none
      * @param decisions told of each decision, before it is carried out; must not block
-     * @param down downs one member
      * @param isDirect whether nothing stands between the nodes that could refuse a connection in the place of a node
      * @param isDryRun whether somebody else decides, so that nothing is done to anybody
      */
@@ -107,16 +98,13 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             @Nullable Lease external,
             DowningExtension extension,
             Consumer<Decision> decisions,
-            Consumer<NodeId> down,
             boolean isDirect,
             boolean isDryRun) {}
 
     private final Setup setup;
     private final TimerScheduler<Command> timers;
     private final Sight sight;
-    private final Map<NodeId, ActorRef> lifelines = new HashMap<>();
-    private final RunLocks runs = new RunLocks();
-    private final Set<NodeId> met = new HashSet<>();
+    private final ProcessWatch processes;
     private final SuspendDetector suspensions = new SuspendDetector(now(), System.currentTimeMillis());
     private Downing downing;
     private @Nullable Kept kept;
@@ -129,6 +117,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         this.setup = setup;
         this.downing = new Downing(setup.self(), setup.settings(), now());
         this.timers = timers;
+        this.processes = new ProcessWatch(context, setup.blocking());
         this.sight = new Sight(setup.cluster().selfDataCenter());
         timers.startTimerWithFixedDelay(Timer.TICK, setup.settings().lease().dividedBy(TICKS));
         ActorRef estranged = Adapter.toClassic(context.messageAdapter(
@@ -156,12 +145,12 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 .onMessage(Parted.class, parted -> carryOut(downing.parted(now(), parted.node())))
                 .onMessage(Kept.class, this::keep)
                 .onMessage(Recorded.class, recorded -> take(recorded.present()))
-                .onMessageEquals(Unrecorded.INSTANCE, () -> carryOut(downing.unrecorded(now())))
+                .onMessageEquals(Answer.UNRECORDED, () -> carryOut(downing.unrecorded(now())))
                 .onMessageEquals(Timer.TICK, this::tick)
                 .onMessageEquals(Timer.ASK_STORE, this::askStore)
                 .onMessageEquals(Timer.ACQUIRE, this::acquire)
-                .onMessageEquals(Acquisition.ACQUIRED, () -> carryOut(downing.acquired(now())))
-                .onMessageEquals(Acquisition.DENIED, () -> carryOut(downing.denied(now())))
+                .onMessageEquals(Answer.ACQUIRED, () -> carryOut(downing.acquired(now())))
+                .onMessageEquals(Answer.DENIED, () -> carryOut(downing.denied(now())))
                 .onSignal(PostStop.class, stopped -> end())
                 .build();
     }
@@ -194,36 +183,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         }
         sight.follow(event);
         carryOut(downing.look(now(), sight.picture()));
-        meet(sight.picture().census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
-        hold(downing.companions());
+        processes.meet(
+                sight.picture().census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
+        processes.hold(downing.companions());
         return this;
-    }
-
-    private void meet(Set<NodeId> members) {
-        met.retainAll(members);
-        runs.retain(members);
-        for (NodeId node : members) {
-            if (met.add(node)) {
-                setup.blocking().execute(() -> runs.meet(node));
-            }
-        }
-    }
-
-    private void hold(Set<NodeId> companions) {
-        lifelines.entrySet().removeIf(held -> {
-            boolean isOver = !companions.contains(held.getKey());
-            if (isOver) {
-                Adapter.stop(getContext(), held.getValue());
-            }
-            return isOver;
-        });
-        for (NodeId node : companions) {
-            lifelines.computeIfAbsent(node, there -> {
-                ActorRef self = Adapter.toClassic(getContext().getSelf());
-                return Adapter.actorOf(
-                        getContext(), Lifeline.props(there, () -> self.tell(new Parted(there), ActorRef.noSender())));
-            });
-        }
     }
 
     private Behavior<Command> learn(dev.muster.membership.swim.Output output) {
@@ -255,19 +218,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     public void tryPort(Output.Try output) {
         NodeId node = output.node();
         boolean isDirect = setup.isDirect() && !sight.isBehindProxy(node);
-        getContext()
-                .pipeToSelf(
-                        CompletableFuture.supplyAsync(() -> look(node, isDirect), setup.blocking()),
-                        (found, failure) -> failure == null ? found : new Tried(node, Port.SILENT));
-    }
-
-    /** Blocks. */
-    private Command look(NodeId node, boolean isDirect) {
-        if (runs.hasEnded(node)) {
-            return new Ended(node);
-        }
-        Port port = Ports.attempt(node, Ports.TIMEOUT_MILLIS);
-        return new Tried(node, port == Port.REFUSED && !isDirect ? Port.SILENT : port);
+        processes.tryPort(node, isDirect);
     }
 
     @Override
@@ -310,7 +261,9 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     public void down(Output.Down output) {
         setup.decisions().accept(output.decision());
         if (!setup.isDryRun()) {
-            output.decision().victims().forEach(setup.down());
+            output.decision()
+                    .victims()
+                    .forEach(victim -> setup.cluster().down(setup.transport().addressOf(victim)));
         }
     }
 
@@ -322,7 +275,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     private Behavior<Command> acquire() {
         getContext().pipeToSelf(external().acquire(), (isHeld, failure) -> {
             boolean isAcquired = failure == null && Boolean.TRUE.equals(isHeld);
-            return isAcquired ? Acquisition.ACQUIRED : Acquisition.DENIED;
+            return isAcquired ? Answer.ACQUIRED : Answer.DENIED;
         });
         return this;
     }
@@ -346,7 +299,6 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     // ---- the record in the store
-    // -------------------------------------------------------------------------------------
 
     private Behavior<Command> keep(Kept next) {
         boolean isNews = kept == null;
@@ -362,7 +314,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     private void ask(CompletionStage<ClusterRecord> question) {
         getContext()
                 .pipeToSelf(
-                        question, (present, failure) -> present != null ? new Recorded(present) : Unrecorded.INSTANCE);
+                        question, (present, failure) -> present != null ? new Recorded(present) : Answer.UNRECORDED);
     }
 
     private Behavior<Command> take(ClusterRecord present) {
@@ -381,7 +333,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> askStore() {
-        ask(records().read());
+        ask(present().records().read());
         return this;
     }
 
@@ -394,11 +346,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     public void write(Output.Write output) {
         ClusterRecord next = output.next();
         long clusterId = next.clusterId() == 0 ? present().clusterId() : next.clusterId();
-        ask(records().replace(new ClusterRecord(next.revision(), clusterId, next.voters(), next.out())));
-    }
-
-    private Records records() {
-        return present().records();
+        ask(present().records().replace(new ClusterRecord(next.revision(), clusterId, next.voters(), next.out())));
     }
 
     private Kept present() {

@@ -2,12 +2,13 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import dev.muster.membership.wire.ClusterFrames;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -22,10 +23,9 @@ public final class DowningCodec {
     private static final int RENEW = 1;
     private static final int VOTE = 2;
     private static final int RECORDED = 3;
-    private static final int ACCUSED = 1;
-    private static final int DEAD = 2;
-    private static final int VOUCHED = 3;
-    private static final int CLEARED = 4;
+    /** In the order of their codes. */
+    private static final List<Claim.Kind> KINDS =
+            List.of(Claim.Kind.ACCUSED, Claim.Kind.DEAD, Claim.Kind.VOUCHED, Claim.Kind.CLEARED);
 
     private final ClusterFrames frames;
 
@@ -51,7 +51,7 @@ public final class DowningCodec {
         FrameWriter frame = frames.begin(VERSION).node(packet.from());
         if (packet.message() instanceof Message.Renew renewal) {
             frame.varint(RENEW).varint(renewal.number()).varint(renewal.claims().size());
-            renewal.claims().forEach(claim -> frame.node(claim.node()).varint(code(claim.kind())));
+            renewal.claims().forEach(claim -> frame.node(claim.node()).varint(KINDS.indexOf(claim.kind()) + 1L));
             frame.varint(renewal.record());
         } else if (packet.message() instanceof Message.Vote vote) {
             frame.varint(VOTE).varint(vote.number()).varint(vote.grant() == Message.Grant.GRANTED ? 1 : 0);
@@ -99,11 +99,8 @@ public final class DowningCodec {
     }
 
     private static Message renewal(FrameReader frame, long number) {
-        int count = frame.count(Message.MOST_NODES, LEAST_ENTRY_BYTES);
-        List<Claim> claims = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            claims.add(new Claim(frame.node(), kind((int) frame.varintAtMost(CLEARED))));
-        }
+        List<Claim> claims =
+                frame.list(Message.MOST_NODES, LEAST_ENTRY_BYTES, entry -> new Claim(entry.node(), entry.oneOf(KINDS)));
         return new Message.Renew(number, claims, revision(frame));
     }
 
@@ -114,45 +111,17 @@ public final class DowningCodec {
 
     private static ClusterRecord record(FrameReader frame, long revision) {
         long clusterId = frame.fixed64();
-        List<NodeId> voters = nodes(frame, ClusterRecord.MOST_VOTERS);
-        return new ClusterRecord(revision, clusterId, new TreeSet<>(voters), nodes(frame, ClusterRecord.MOST_OUT));
-    }
-
-    private static List<NodeId> nodes(FrameReader frame, int most) {
-        int count = frame.count(most, LEAST_ENTRY_BYTES - 1);
-        List<NodeId> nodes = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            nodes.add(frame.node());
-        }
-        return nodes;
+        List<NodeId> voters = frame.list(ClusterRecord.MOST_VOTERS, LEAST_ENTRY_BYTES - 1, FrameReader::node);
+        List<NodeId> out = frame.list(ClusterRecord.MOST_OUT, LEAST_ENTRY_BYTES - 1, FrameReader::node);
+        return new ClusterRecord(revision, clusterId, new TreeSet<>(voters), out);
     }
 
     private static Message vote(FrameReader frame, long number) {
         Message.Grant grant = frame.varintAtMost(1) == 1 ? Message.Grant.GRANTED : Message.Grant.REFUSED;
-        int count = frame.count(Message.MOST_NODES, LEAST_ENTRY_BYTES);
-        List<RemainingLease> remainingLeases = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            remainingLeases.add(new RemainingLease(frame.node(), frame.varintAtMost(RemainingLease.MOST_NANOS)));
-        }
+        List<RemainingLease> remainingLeases = frame.list(
+                Message.MOST_NODES,
+                LEAST_ENTRY_BYTES,
+                entry -> new RemainingLease(entry.node(), entry.varintAtMost(RemainingLease.MOST_NANOS)));
         return new Message.Vote(number, grant, remainingLeases, revision(frame));
-    }
-
-    private static int code(Claim.Kind kind) {
-        return switch (kind) {
-            case ACCUSED -> ACCUSED;
-            case DEAD -> DEAD;
-            case VOUCHED -> VOUCHED;
-            case CLEARED -> CLEARED;
-        };
-    }
-
-    private static Claim.Kind kind(int code) {
-        return switch (code) {
-            case ACCUSED -> Claim.Kind.ACCUSED;
-            case DEAD -> Claim.Kind.DEAD;
-            case VOUCHED -> Claim.Kind.VOUCHED;
-            case CLEARED -> Claim.Kind.CLEARED;
-            default -> throw new MalformedFrameException("kind of claim must be between 1 and 4, was " + code);
-        };
     }
 }

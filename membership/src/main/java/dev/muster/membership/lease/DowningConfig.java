@@ -13,7 +13,6 @@ import dev.muster.membership.downing.StaticQuorum;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.swim.SwimConfig;
 import java.time.Duration;
-import java.util.Locale;
 
 /**
  * The settings under {@code muster.downing}.
@@ -47,12 +46,7 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
             if (!DirectConnections.isAuto(config)) {
                 config.getBoolean(DirectConnections.SETTING);
             }
-            String profile = config.getString(ROOT + ".profile").toLowerCase(Locale.ROOT);
-            if (!SwimConfig.PROFILES.contains(profile)) {
-                throw new IllegalArgumentException(ROOT + ".profile must be one of "
-                        + String.join(", ", SwimConfig.PROFILES) + ", was " + profile);
-            }
-            String key = ROOT + "." + profile + ".";
+            String key = ROOT + "." + SwimConfig.profileOf(config, ROOT) + ".";
             Strategy strategy = strategy(config);
             boolean isAsked = config.getBoolean(ASKS) && !(strategy instanceof LeaseMajority);
             DowningSettings settings = SwimConfig.checked(

@@ -21,8 +21,6 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.actor.ExtensionId;
-import org.apache.pekko.actor.ExtensionIdProvider;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -158,15 +156,10 @@ public final class DowningExtension implements Extension {
     }
 
     /** Finds the {@link DowningExtension} of an actor system. */
-    static final class DowningExtensionId extends AbstractExtensionId<DowningExtension> implements ExtensionIdProvider {
+    static final class DowningExtensionId extends AbstractExtensionId<DowningExtension> {
         static final DowningExtensionId INSTANCE = new DowningExtensionId();
 
         private DowningExtensionId() {}
-
-        @Override
-        public ExtensionId<DowningExtension> lookup() {
-            return INSTANCE;
-        }
 
         @Override
         public DowningExtension createExtension(ExtendedActorSystem system) {

@@ -43,16 +43,6 @@ public record DowningSettings(
         return strategy instanceof KeepMajority majority && majority.role().isEmpty();
     }
 
-    /** For nodes on one machine. */
-    public static DowningSettings local() {
-        return new DowningSettings(
-                new KeepMajority(""),
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(3),
-                Duration.ofMillis(300),
-                Duration.ofSeconds(5));
-    }
-
     /** For nodes on one local network. */
     public static DowningSettings lan() {
         return new DowningSettings(
@@ -61,16 +51,6 @@ public record DowningSettings(
                 Duration.ofSeconds(3),
                 Duration.ofMillis(500),
                 Duration.ofSeconds(20));
-    }
-
-    /** For nodes far apart. */
-    public static DowningSettings wan() {
-        return new DowningSettings(
-                new KeepMajority(""),
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(10),
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(60));
     }
 
     /** How often the lease is renewed. */

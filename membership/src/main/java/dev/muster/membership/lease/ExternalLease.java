@@ -1,12 +1,17 @@
 package dev.muster.membership.lease;
 
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.LeaseMajority;
-import java.time.Duration;
+import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Strategy;
 import java.util.List;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
 
-/** The lease that is kept outside of the cluster, for {@link LeaseMajority}. Not thread safe. */
+/** The lease that is kept outside of the cluster, for {@link LeaseMajority}; other strategies need none. Not thread safe. */
 final class ExternalLease {
-    private final long releaseNanos;
+    private final @Nullable LeaseMajority majority;
     private State state = State.IDLE;
     private long neededNanos;
 
@@ -16,16 +21,19 @@ final class ExternalLease {
         HELD
     }
 
-    ExternalLease(Duration releaseAfter) {
-        this.releaseNanos = releaseAfter.toNanos();
+    ExternalLease(Strategy strategy) {
+        this.majority = strategy instanceof LeaseMajority wanted ? wanted : null;
     }
 
     /** Whether this side may down others now; asks for the lease if that is not known. */
-    boolean isHeld(long nowNanos, Duration delay, List<Output> outputs) {
+    boolean admits(long nowNanos, Census census, SortedSet<NodeId> victims, List<Output> outputs) {
+        if (majority == null) {
+            return true;
+        }
         neededNanos = nowNanos;
         if (state == State.IDLE) {
             state = State.ASKED;
-            outputs.add(new Output.Acquire(delay));
+            outputs.add(new Output.Acquire(majority.delay(new Split(census, victims))));
         }
         return state == State.HELD;
     }
@@ -43,7 +51,9 @@ final class ExternalLease {
     void tick(long nowNanos, boolean isAnyoneMissing, List<Output> outputs) {
         if (isAnyoneMissing) {
             neededNanos = nowNanos;
-        } else if (state == State.HELD && nowNanos - neededNanos >= releaseNanos) {
+        } else if (majority != null
+                && state == State.HELD
+                && nowNanos - neededNanos >= majority.releaseAfter().toNanos()) {
             state = State.IDLE;
             outputs.add(new Output.Release());
         }

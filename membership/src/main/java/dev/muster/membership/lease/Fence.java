@@ -1,11 +1,16 @@
 package dev.muster.membership.lease;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * This node as one that downs members: which ones it claims, and from when on each voter says that such a member can
@@ -42,6 +47,17 @@ final class Fence {
         SortedMap<NodeId, Claim.Kind> kinds = new TreeMap<>();
         claims.forEach((node, claim) -> kinds.put(node, claim.kind()));
         return kinds;
+    }
+
+    /** The members that are claimed on such a ground. */
+    List<NodeId> claimed(Predicate<Claim.Kind> ground) {
+        List<NodeId> nodes = new ArrayList<>();
+        claims.forEach((node, claim) -> {
+            if (ground.test(claim.kind())) {
+                nodes.add(node);
+            }
+        });
+        return nodes;
     }
 
     /**

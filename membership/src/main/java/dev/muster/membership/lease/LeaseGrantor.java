@@ -4,6 +4,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -55,6 +57,11 @@ final class LeaseGrantor {
         return census.find(node).filter(voter -> voter.phase() == Phase.EXITING).isPresent();
     }
 
+    /** How long after its grant a lease has certainly ended. */
+    long lengthNanos() {
+        return grants.lengthNanos;
+    }
+
     /** Whether this node has agreed to grant {@code node} nothing. */
     boolean isBarred(NodeId node) {
         return grants.isBarred(node);
@@ -66,7 +73,6 @@ final class LeaseGrantor {
     }
 
     // ---- renewals
-    // ----------------------------------------------------------------------------------------------------
 
     /**
      * Answers a renewal of {@code from}, unless it is an old one. The members in {@code out} are about to be downed.
@@ -142,7 +148,6 @@ final class LeaseGrantor {
     }
 
     // ---- claims
-    // ------------------------------------------------------------------------------------------------------
 
     /** This node itself claims these. */
     void claims(Message.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {

@@ -1,6 +1,7 @@
 package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
 import java.util.List;
 
 /**
@@ -89,6 +90,44 @@ public sealed interface Message {
     private static void requireBounded(String name, int size) {
         if (size > MOST_NODES) {
             throw new IllegalArgumentException(name + " must be at most " + MOST_NODES + ", were " + size);
+        }
+    }
+
+    /**
+     * What a node that wants to down a member asks the others to do about it.
+     *
+     * @param node the member
+     * @param kind on what ground
+     */
+    record Claim(NodeId node, Kind kind) {
+        /** On what ground a member is to be downed. */
+        public enum Kind {
+            /** It is unreachable, and this side goes on: grant it no more leases. */
+            ACCUSED,
+            /** Its port refuses connections: if it refuses yours, too, grant it no more. */
+            DEAD,
+            /** Whoever started the process says that it has ended. */
+            VOUCHED,
+            /** It can act no more and is being downed: its entities may live elsewhere as soon as it is removed. */
+            CLEARED
+        }
+    }
+
+    /**
+     * A voter grants a member no more leases, and says for how long the last one may still be valid.
+     *
+     * @param node the member
+     * @param leftNanos counted from now; 0 when it can hold none any more, or is dead
+     */
+    record RemainingLease(NodeId node, long leftNanos) {
+        /** The longest time that can be left: an hour. */
+        public static final long MOST_NANOS = 3_600_000_000_000L;
+
+        /** Checks the time. */
+        public RemainingLease {
+            if (leftNanos < 0 || leftNanos > MOST_NANOS) {
+                throw new IllegalArgumentException("leftNanos must be between 0 and an hour, was " + leftNanos);
+            }
         }
     }
 }

@@ -17,17 +17,13 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.DowningProvider;
 import org.apache.pekko.cluster.sbr.SplitBrainResolverProvider;
 import org.apache.pekko.coordination.lease.javadsl.Lease;
@@ -91,13 +87,14 @@ public class MusterDowning extends DowningProvider {
     @Override
     public Option<Props> downingActorProps() {
         Lease external = config.settings().strategy() instanceof LeaseMajority ? externalLease() : null;
-        return Option.apply(Adapter.props(
-                () -> ControlTransport.receiving(
-                        DowningActor.Command.class, following(external), DowningActor.Received::new),
-                DispatcherSelector.fromConfig(SwimExtension.DISPATCHER)));
+        return Option.apply(SwimExtension.props(
+                DowningActor.Command.class,
+                DowningActor.Received::new,
+                DowningActor.Followed::new,
+                behavior(external)));
     }
 
-    private Behavior<DowningActor.Command> following(@Nullable Lease external) {
+    private Behavior<DowningActor.Command> behavior(@Nullable Lease external) {
         return Behaviors.setup(context -> {
             Cluster cluster = Cluster.get(system);
             SwimExtension swim = SwimExtension.get(system);
@@ -124,12 +121,8 @@ public class MusterDowning extends DowningProvider {
                     external,
                     extension,
                     this::tell,
-                    victim -> down(cluster, victim),
                     isDirect,
                     decider.isPresent());
-            ActorRef follower = Adapter.toClassic(
-                    context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, DowningActor.Followed::new));
-            cluster.subscribe(follower, ClusterEvent.initialStateAsEvents(), ClusterEvent.ClusterDomainEvent.class);
             swim.listen(output -> context.getSelf().tell(new DowningActor.Learned(output)));
             return DowningActor.create(setup);
         });
@@ -143,11 +136,6 @@ public class MusterDowning extends DowningProvider {
                 decision.ground(),
                 DecisionText.write(decision));
         DowningExtension.get(system).decided(decision);
-    }
-
-    private static void down(Cluster cluster, NodeId victim) {
-        Address self = cluster.selfAddress();
-        cluster.down(new Address(self.protocol(), self.system(), victim.host(), victim.port()));
     }
 
     /** The lease of the strategy, which is tried under another name first: in a split it is too late to find out that it fails. */

@@ -119,40 +119,28 @@ public sealed interface Output {
 
     /** One method per kind of output, so a shell that forgets one does not compile. */
     interface Handler {
-        /** See {@link Send}. */
         void send(Send output);
 
-        /** See {@link Try}. */
         void tryPort(Try output);
 
-        /** See {@link Lease}. */
         void lease(Lease output);
 
-        /** See {@link Entitled}. */
         void entitled(Entitled output);
 
-        /** See {@link Lapsed}. */
         void lapsed(Lapsed output);
 
-        /** See {@link Unfenced}. */
         void unfenced(Unfenced output);
 
-        /** See {@link Cleared}. */
         void cleared(Cleared output);
 
-        /** See {@link Down}. */
         void down(Down output);
 
-        /** See {@link Acquire}. */
         void acquire(Acquire output);
 
-        /** See {@link Consult}. */
         void consult(Consult output);
 
-        /** See {@link Write}. */
         void write(Write output);
 
-        /** See {@link Release}. */
         void release(Release output);
     }
 }

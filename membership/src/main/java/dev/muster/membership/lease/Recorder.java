@@ -3,7 +3,9 @@ package dev.muster.membership.lease;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Strategy;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +23,7 @@ final class Recorder {
 
     private final NodeId self;
     private final Electorate electorate;
+    private final Strategy strategy;
     private final boolean isWanted;
     /** How long one member lets another try first. */
     private final long intervalNanos;
@@ -35,6 +38,7 @@ final class Recorder {
     Recorder(NodeId self, Electorate electorate, DowningSettings settings, long nowNanos) {
         this.self = self;
         this.electorate = electorate;
+        this.strategy = settings.strategy();
         this.isWanted = settings.countsByRecord();
         this.intervalNanos = settings.renewInterval().toNanos();
         this.askedNanos = nowNanos;
@@ -47,16 +51,39 @@ final class Recorder {
         }
     }
 
+    /** The same by a renewal; whoever knows an older record is told the newest. */
+    void renewed(NodeId node, long revision, List<Output> outputs) {
+        heard(node, revision);
+        if (revision != Message.NO_RECORDS && revision < electorate.record().revision()) {
+            outputs.add(new Output.Send(node, new Message.Recorded(electorate.record())));
+        }
+    }
+
+    /** Tells those of {@code members} that can be told of a record. */
+    void tellOf(ClusterRecord record, SortedSet<NodeId> members, List<Output> outputs) {
+        Split.among(members, aware).forEach(node -> outputs.add(new Output.Send(node, new Message.Recorded(record))));
+    }
+
+    /** Whoever shares a member with this cluster is this cluster, as no run is a member twice. */
+    boolean isOfThis(ClusterRecord present, Census census) {
+        return present.voters().isEmpty()
+                || present.voters().contains(self)
+                || present.voters().stream()
+                        .anyMatch(voter -> census.find(voter).isPresent());
+    }
+
+    /** Where all members count by the record, the store decides which of two halves goes on. */
+    Strategy strategy(Census census) {
+        return strategy instanceof KeepMajority majority && areAware(census.present())
+                ? new KeepMajority(majority.role(), KeepMajority.Ties.STORE)
+                : strategy;
+    }
+
     /** Whether it is known of all these that they count by the record. */
-    boolean areAware(Collection<NodeId> members) {
+    private boolean areAware(Collection<NodeId> members) {
         Set<NodeId> others = new TreeSet<>(members);
         others.remove(self);
         return electorate.isKept() && aware.containsAll(others);
-    }
-
-    /** Who of {@code members} can be told of a record. */
-    SortedSet<NodeId> awareAmong(SortedSet<NodeId> members) {
-        return Split.among(members, aware);
     }
 
     /**
@@ -72,10 +99,21 @@ final class Recorder {
         isAsked = false;
     }
 
-    /** Has the store strike out {@code others} if that is what this side needs in order to go on. */
-    void strike(
-            long nowNanos, Census census, SortedSet<NodeId> others, SortedSet<NodeId> agreed, List<Output> outputs) {
-        if (isWanted && !isAsked && electorate.isKept() && electorate.proposed().isEmpty()) {
+    /** Half of the voters are no quorum without those that this node claims, unless the store strikes these out. */
+    void strike(long nowNanos, Census census, Fence fence, Decisions decisions, List<Output> outputs) {
+        SortedSet<NodeId> others = new TreeSet<>(fence.claims().keySet());
+        if (others.isEmpty()
+                || !isWanted
+                || isAsked
+                || !electorate.isKept()
+                || electorate.proposed().isPresent()) {
+            return;
+        }
+        SortedSet<NodeId> rest = Split.without(census.present(), others);
+        SortedSet<NodeId> agreed = fence.agreedOnAll(rest);
+        agreed.add(self);
+        boolean mayBreakTies = areAware(census.present()) || strategy.holds(census, rest);
+        if (mayBreakTies && decisions.needStore(rest)) {
             electorate.without(others, agreed, census).ifPresent(next -> {
                 struck.addAll(others);
                 write(nowNanos, next, outputs);

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.lease.Message.Claim;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -2,7 +2,6 @@ package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.Message.Belief;
 import dev.muster.membership.swim.Message.Packet;
 import dev.muster.membership.swim.SwimState.Peer;
 import java.util.ArrayList;
@@ -12,11 +11,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What a node makes of what it hears: the precedence of facts, refutation of what is said of itself, suspicions and their
- * end. Every cell of the table in docs/design/failure-detection.md is a test of this class. Not thread safe.
+ * What a node makes of what it hears of others: the precedence of facts, suspicions and their end.
+ * Every cell of the table in docs/design/failure-detection.md is a test of this class. Not thread safe.
  */
 final class Beliefs {
     /** How a fact came here. */
@@ -36,17 +34,19 @@ final class Beliefs {
 
     private static final long NEVER_NANOS = Long.MAX_VALUE / 4;
 
+    final OwnFact own;
+
     private final SwimState state;
     private final Contacts contacts;
     private final Consumer<Fact> found;
     private final Suspicions suspicions = new Suspicions();
     private final Set<NodeId> told = new HashSet<>();
     private long toldSinceNanos;
-    private boolean isExpelled;
 
     /** Calls {@code found} with each node that is new. */
     Beliefs(SwimState state, Contacts contacts, Consumer<Fact> found, long nowNanos) {
         this.state = state;
+        this.own = new OwnFact(state);
         this.contacts = contacts;
         this.found = found;
         this.toldSinceNanos = nowNanos;
@@ -60,7 +60,7 @@ final class Beliefs {
         }
         Fact fact = asOneRun(heard);
         if (fact.node().equals(state.self.node())) {
-            hearOfSelf(nowNanos, fact);
+            own.hear(nowNanos, fact);
             return;
         }
         Fact gone = state.table.tombstone(fact.node());
@@ -93,17 +93,8 @@ final class Beliefs {
         }
         if (packet.incarnation() > held.incarnation()) {
             merge(nowNanos, held, held.aliveAt(packet.incarnation()), Origin.GOSSIP);
-        } else if (isAccused(held) && state.keeps(Rule.ECHO) && !(packet.message() instanceof Message.Ping)) {
+        } else if (held.isAccused() && state.keeps(Rule.ECHO) && !(packet.message() instanceof Message.Ping)) {
             tell(nowNanos, packet.from(), held);
-        }
-    }
-
-    /** What an answering node believes of this one. */
-    void hearBelief(long nowNanos, Belief belief) {
-        boolean isAccusation = belief.status() == Status.SUSPECT || belief.status() == Status.UNREACHABLE;
-        boolean isPlausible = belief.incarnation() - state.self.incarnation() <= Swim.MOST_JUMP;
-        if (isAccusation && isPlausible) {
-            refute(nowNanos, state.self.aliveAt(belief.incarnation()));
         }
     }
 
@@ -205,12 +196,6 @@ final class Beliefs {
         }
     }
 
-    /** Spreads what this node says of itself. */
-    void announce(long nowNanos, Fact own) {
-        state.changedNanos = nowNanos;
-        spread(own);
-    }
-
     /** Without the rule that runs differ: as if the fact were about the run that is known. */
     private Fact asOneRun(Fact fact) {
         if (state.keeps(Rule.RUNS_DIFFER)) {
@@ -227,56 +212,6 @@ final class Beliefs {
                 fact.isLeaving(),
                 fact.suspecting(),
                 fact.metadata());
-    }
-
-    private void hearOfSelf(long nowNanos, Fact fact) {
-        if (fact.status().isFinal()) {
-            expel(fact);
-            return;
-        }
-        if (fact.metadata().compareTo(state.self.metadata()) > 0) {
-            state.self = state.self.describedBy(state.self.metadata().after(fact.metadata()));
-            announce(nowNanos, state.self);
-        }
-        boolean isMisquoted =
-                fact.isLeaving() && !state.self.isLeaving() && fact.incarnation() == state.self.incarnation();
-        if (isAccused(fact)) {
-            refute(nowNanos, fact);
-        } else if (fact.incarnation() > state.self.incarnation() || isMisquoted) {
-            raise(nowNanos, fact);
-        }
-    }
-
-    /** Others hold this run for gone: said once. A node that leaves has said so itself. */
-    private void expel(Fact fact) {
-        if (!isExpelled && !(fact.status() == Status.LEFT && state.self.isLeaving())) {
-            isExpelled = true;
-            state.output(new Output.Expelled(fact));
-        }
-    }
-
-    /** Raises this node's incarnation above the accusation, and counts that against its health, once for each (SWIM 4.2). */
-    private void refute(long nowNanos, Fact accusation) {
-        if (accusation.incarnation() < state.self.incarnation() || !state.keeps(Rule.REFUTATION)) {
-            return;
-        }
-        if (raise(nowNanos, accusation)) {
-            state.count(Counter.REFUTATIONS);
-            if (state.keeps(Rule.LOCAL_HEALTH)) {
-                state.health.worsen(1);
-            }
-        }
-    }
-
-    /** Outbids what was said of this node. One that has come to the last incarnation must start anew, as another run. */
-    private boolean raise(long nowNanos, Fact said) {
-        if (said.incarnation() >= Swim.MOST_INCARNATION) {
-            expel(said);
-            return false;
-        }
-        state.self = state.self.aliveAt(Math.max(state.self.incarnation(), said.incarnation()) + 1);
-        announce(nowNanos, state.self);
-        return true;
     }
 
     /** A fact about another run at this node's own address: it has ended, as this one listens there. */
@@ -326,7 +261,7 @@ final class Beliefs {
             found.accept(fact);
             state.output(new Output.Changed(Optional.empty(), fact));
             if (origin != Origin.WELCOME) {
-                spread(fact);
+                state.spread(fact);
             }
         }
     }
@@ -375,7 +310,7 @@ final class Beliefs {
             state.table.put(after);
             age(nowNanos, before, after);
             if (after.status() != Status.UNREACHABLE || !isOnlyConfirmed(before, after)) {
-                spread(after);
+                state.spread(after);
             }
         }
         state.output(new Output.Changed(Optional.of(before), after));
@@ -422,7 +357,7 @@ final class Beliefs {
         if (state.keeps(Rule.TOMBSTONES)) {
             state.table.bury(gone, nowNanos);
         }
-        spread(gone);
+        state.spread(gone);
     }
 
     /** Of a node that was never known here: remembered, and passed on only while few other updates wait. */
@@ -431,18 +366,7 @@ final class Beliefs {
             state.table.buryHearsay(gone, nowNanos);
         }
         if (state.updates.size() < MOST_UPDATES_FOR_HEARSAY) {
-            spread(gone);
+            state.spread(gone);
         }
-    }
-
-    private void spread(Fact fact) {
-        if (!state.keeps(Rule.COUNTS_STAY)) {
-            state.updates.recount();
-        }
-        state.updates.add(fact);
-    }
-
-    private static boolean isAccused(@Nullable Fact fact) {
-        return fact != null && (fact.status() == Status.SUSPECT || fact.status() == Status.UNREACHABLE);
     }
 }

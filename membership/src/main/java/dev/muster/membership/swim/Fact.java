@@ -64,6 +64,11 @@ public record Fact(
         return new Fact(node, birthMillis, incarnation, end, isLeaving, SuspectingNodes.NONE, metadata);
     }
 
+    /** Whether the node is suspect or unreachable. */
+    boolean isAccused() {
+        return status == Status.SUSPECT || status == Status.UNREACHABLE;
+    }
+
     /** Whether a node can reach these numbers in its life; higher ones were made up. */
     boolean isPlausible() {
         return incarnation <= Swim.MOST_INCARNATION && metadata.version() <= Swim.MOST_INCARNATION;

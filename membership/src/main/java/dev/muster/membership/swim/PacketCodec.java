@@ -242,7 +242,7 @@ public final class PacketCodec {
                 frame.varint(SUMMARY).varint(summary.buckets().size());
                 summary.buckets().forEach(bucket -> frame.varint(Integer.toUnsignedLong(bucket)));
             } else if (message instanceof Message.Facts facts) {
-                PacketCodec.writeFacts(frame.varint(FACTS), facts.facts());
+                writeFacts(frame.varint(FACTS), facts.facts());
                 writeBuckets(frame, facts.wanted());
             } else {
                 throw new AssertionError("unhandled " + message);
@@ -254,27 +254,21 @@ public final class PacketCodec {
             return switch (kind) {
                 case PING -> new Message.Ping(frame.fixed64(), frame.node());
                 case INDIRECT_PING -> new Message.IndirectPing(frame.fixed64(), frame.node());
-                case ACK ->
-                    new Message.Ack(frame.fixed64(), frame.node(), PacketCodec.readBelief(frame), frame.fixed64());
+                case ACK -> new Message.Ack(frame.fixed64(), frame.node(), readBelief(frame), frame.fixed64());
                 case NACK -> new Message.Nack(frame.fixed64());
                 case GONE -> new Message.Gone(frame.fixed64(), frame.node());
-                case WITNESS -> new Message.Witness(frame.node(), frame.varintAtMost(PacketCodec.MOST_INCARNATION));
+                case WITNESS -> new Message.Witness(frame.node(), frame.varintAtMost(MOST_INCARNATION));
                 case GOSSIP -> new Message.Gossip();
                 case SUMMARY -> new Message.Summary(readSummary(frame));
-                case FACTS -> new Message.Facts(PacketCodec.readFacts(frame), readBuckets(frame));
+                case FACTS -> new Message.Facts(readFacts(frame), readBuckets(frame));
                 default -> throw new MalformedFrameException("no kind of message has the number " + kind);
             };
         }
 
         private static List<Integer> readSummary(FrameReader frame) {
-            int count = frame.count(PacketCodec.BUCKETS, 1);
-            if (count != PacketCodec.BUCKETS) {
-                throw new MalformedFrameException(
-                        "a summary must have " + PacketCodec.BUCKETS + " buckets, had " + count);
-            }
-            List<Integer> buckets = new ArrayList<>(count);
-            for (int index = 0; index < count; index++) {
-                buckets.add((int) frame.varintAtMost(0xFFFF_FFFFL));
+            List<Integer> buckets = frame.list(BUCKETS, 1, entry -> (int) entry.varintAtMost(0xFFFF_FFFFL));
+            if (buckets.size() != BUCKETS) {
+                throw new MalformedFrameException("a summary must have " + BUCKETS + " buckets, had " + buckets.size());
             }
             return buckets;
         }
@@ -285,12 +279,7 @@ public final class PacketCodec {
         }
 
         private static List<Integer> readBuckets(FrameReader frame) {
-            int count = frame.count(PacketCodec.BUCKETS, 1);
-            List<Integer> buckets = new ArrayList<>(count);
-            for (int index = 0; index < count; index++) {
-                buckets.add((int) frame.varintAtMost(PacketCodec.BUCKETS - 1));
-            }
-            return buckets;
+            return frame.list(BUCKETS, 1, entry -> (int) entry.varintAtMost(BUCKETS - 1));
         }
     }
 }

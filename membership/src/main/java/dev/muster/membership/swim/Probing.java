@@ -14,13 +14,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probes of a node: one of its own in flight at most, those it makes as a helper, and those it makes as a witness.
+ * The probes of a node: one of its own in flight at most, and those it makes as a witness.
  * Direct ping, then indirect pings, then the verdict at the end of the period (SWIM section 3.1; nacks and local health:
  * Lifeguard section IV.A). Not thread safe.
  */
 final class Probing {
-    /** The most indirect pings under way for others. */
-    static final int MOST_RELAYS = 256;
     /** The most witness probes under way. */
     static final int MOST_WITNESSES = 4;
     /** From so many expected packets on, hearing none at all says more about this node than about the target. */
@@ -61,47 +59,23 @@ final class Probing {
         }
     }
 
-    private static final class Relay {
-        final NodeId asker;
-        final long askersSequence;
-        final NodeId target;
-        final long sentNanos;
-        final long nackNanos;
-        final long endNanos;
-        boolean isNacked;
-
-        Relay(NodeId asker, long askersSequence, NodeId target, long sentNanos, long nackNanos, long endNanos) {
-            this.asker = asker;
-            this.askersSequence = askersSequence;
-            this.target = target;
-            this.sentNanos = sentNanos;
-            this.nackNanos = nackNanos;
-            this.endNanos = endNanos;
-        }
-    }
-
     private record WitnessProbe(
             NodeId target, long incarnation, long sentNanos, long deadlineNanos, long heardBefore) {}
 
+    final Relays relays;
+
     private final SwimState state;
     private final ProbeRing ring;
-    private final Map<Long, Relay> relays = new LinkedHashMap<>();
     private final Map<Long, WitnessProbe> witnessed = new LinkedHashMap<>();
-    private final Accuser accuser;
+    private final Beliefs beliefs;
     private @Nullable Probe probe;
     private @Nullable NodeId again;
     private long nextNanos;
 
-    /** What follows from a failed probe. */
-    @FunctionalInterface
-    interface Accuser {
-        /** This node itself has found {@code target} silent at {@code incarnation}. */
-        void accuse(long nowNanos, NodeId target, long incarnation, boolean asksWitnesses);
-    }
-
-    Probing(SwimState state, Accuser accuser, long nowNanos) {
+    Probing(SwimState state, Beliefs beliefs, long nowNanos) {
         this.state = state;
-        this.accuser = accuser;
+        this.beliefs = beliefs;
+        this.relays = new Relays(state);
         this.ring = new ProbeRing(state.random);
         this.nextNanos = nowNanos + state.random.nextLong(state.intervalNanos);
     }
@@ -127,10 +101,7 @@ final class Probing {
         if (probe == null && nowNanos - nextNanos >= 0) {
             begin(nowNanos);
         }
-        if (!relays.isEmpty()) {
-            relays.values().forEach(relay -> nackIfDue(nowNanos, relay));
-            relays.values().removeIf(relay -> nowNanos - relay.endNanos >= 0);
-        }
+        relays.tick(nowNanos);
         if (!witnessed.isEmpty()) {
             endWitnessing(nowNanos);
         }
@@ -142,9 +113,7 @@ final class Probing {
             boolean asksHelpers = !probe.isIndirect && probe.answer == Answer.NONE;
             next = asksHelpers ? probe.indirectNanos : probe.deadlineNanos;
         }
-        for (Relay relay : relays.values()) {
-            next = Instants.earlier(next, relay.isNacked ? relay.endNanos : relay.nackNanos);
-        }
+        next = relays.nextTickNanos(next);
         for (WitnessProbe each : witnessed.values()) {
             next = Instants.earlier(next, each.deadlineNanos());
         }
@@ -156,7 +125,7 @@ final class Probing {
         nextNanos = nowNanos + period;
         Fact target = nextTarget();
         if (state.table.reachable() == 0) {
-            improve();
+            state.improveHealth();
         }
         if (target == null) {
             return;
@@ -224,15 +193,15 @@ final class Probing {
         if (ended.answer == Answer.INDIRECT) {
             state.count(Counter.PROBES_ANSWERED_INDIRECTLY);
             state.loss.lost();
-            improve();
+            state.improveHealth();
             detour(ended.target);
         } else if (state.keeps(Rule.VOID_PROBES) && isVoid(ended)) {
             state.count(Counter.PROBES_VOID);
-            worsen(1);
+            state.worsenHealth(1);
         } else {
             state.count(Counter.PROBES_FAILED);
             blameSelf(ended);
-            accuser.accuse(nowNanos, ended.target, ended.incarnation, true);
+            beliefs.accuse(nowNanos, ended.target, ended.incarnation, true);
         }
     }
 
@@ -258,9 +227,9 @@ final class Probing {
         int missed = (int) Math.max(0, owed - ended.nacks.size());
         state.count(Counter.NACKS_MISSED, missed);
         if (ended.helpers.isEmpty() || !state.keeps(Rule.NACKS)) {
-            worsen(1);
+            state.worsenHealth(1);
         } else {
-            worsen(Math.min(2, missed));
+            state.worsenHealth(Math.min(2, missed));
         }
     }
 
@@ -270,18 +239,6 @@ final class Probing {
                 && (fact == null
                         || !fact.suspecting()
                                 .equals(SuspectingNodes.of(state.self.node().uid())));
-    }
-
-    private void worsen(int by) {
-        if (state.keeps(Rule.LOCAL_HEALTH)) {
-            state.health.worsen(by);
-        }
-    }
-
-    private void improve() {
-        if (state.keeps(Rule.LOCAL_HEALTH)) {
-            state.health.improve();
-        }
     }
 
     /** Only helpers reach the target: probed once more at once, then the link counts as down. */
@@ -327,9 +284,8 @@ final class Probing {
             witnessed.remove(ack.sequence());
             reached(nowNanos, from, seen.sentNanos());
         }
-        Relay relay = relays.get(ack.sequence());
-        if (relay != null && relay.target.equals(from)) {
-            relays.remove(ack.sequence());
+        Relays.Relay relay = relays.end(ack.sequence(), from);
+        if (relay != null) {
             reached(nowNanos, from, relay.sentNanos);
             state.send(relay.asker, state.ack(relay.askersSequence, from, relay.asker));
         }
@@ -338,7 +294,7 @@ final class Probing {
     private void ownAck(long nowNanos, NodeId from, Probe current) {
         if (from.equals(current.target)) {
             state.count(Counter.PROBES_ANSWERED);
-            improve();
+            state.improveHealth();
             if (!current.isStalled) {
                 reached(nowNanos, from, current.sentNanos);
             }
@@ -362,40 +318,9 @@ final class Probing {
             probe = null;
         }
         WitnessProbe seen = witnessed.get(sequence);
-        Relay relay = relays.get(sequence);
         return isOwn
                 || (seen != null && seen.target().equals(target) && witnessed.remove(sequence) != null)
-                || (relay != null && relay.target.equals(target) && relays.remove(sequence) != null);
-    }
-
-    /** Probes {@code target} for {@code asker} (SWIM section 3.1). */
-    void relay(long nowNanos, NodeId asker, Message.IndirectPing request) {
-        if (relays.size() >= MOST_RELAYS) {
-            state.count(Counter.RELAYS_REFUSED);
-            return;
-        }
-        long timeout = state.health.stretched(state.probeTimeoutNanos(request.target()));
-        long sequence = state.random.nextLong();
-        relays.put(
-                sequence,
-                new Relay(
-                        asker,
-                        request.sequence(),
-                        request.target(),
-                        nowNanos,
-                        nowNanos + timeout * 4 / 5,
-                        nowNanos + timeout + state.health.stretched(state.intervalNanos)));
-        state.send(request.target(), new Message.Ping(sequence, request.target()));
-    }
-
-    /** The nack leaves at 80 % of the time-out; an ack that arrives later is still passed on (Lifeguard section IV.A). */
-    private void nackIfDue(long nowNanos, Relay relay) {
-        if (!relay.isNacked && nowNanos - relay.nackNanos >= 0) {
-            relay.isNacked = true;
-            if (state.keeps(Rule.NACKS)) {
-                state.send(relay.asker, new Message.Nack(relay.askersSequence));
-            }
-        }
+                || relays.end(sequence, target) != null;
     }
 
     /** Probes an accused node outside the order, once for each accusation and period. */
@@ -423,7 +348,7 @@ final class Probing {
         witnessed.values().removeIf(each -> nowNanos - each.deadlineNanos() >= 0 && silent.add(each));
         for (WitnessProbe each : silent) {
             if (state.clock.heardCount() != each.heardBefore()) {
-                accuser.accuse(nowNanos, each.target(), each.incarnation(), false);
+                beliefs.accuse(nowNanos, each.target(), each.incarnation(), false);
             }
         }
     }

@@ -39,14 +39,12 @@ public final class Swim {
     /** The last incarnation, and version of metadata: no node reaches it in its life, so a fact beyond it was made up. */
     static final long MOST_INCARNATION = 1L << 61;
 
-    private static final int LEAVE_ACQUAINTANCES = 4;
-
     private final SwimState state;
     private final Beliefs beliefs;
     private final Probing probing;
     private final Exchanges exchanges;
     private final Contacts contacts;
-    private final long startedNanos;
+    private final Reception reception;
     private Isolation isolation = Isolation.CONNECTED;
     private long nextGossipNanos;
     private long nextTickNanos;
@@ -78,9 +76,9 @@ public final class Swim {
         this.state = new SwimState(self, settings, rules, random, nowNanos);
         this.contacts = new Contacts(state, nowNanos);
         this.beliefs = new Beliefs(state, contacts, this::admitted, nowNanos);
-        this.probing = new Probing(state, beliefs::accuse, nowNanos);
+        this.probing = new Probing(state, beliefs, nowNanos);
         this.exchanges = new Exchanges(state, nowNanos);
-        this.startedNanos = nowNanos;
+        this.reception = new Reception(state, beliefs, probing, exchanges, contacts);
         this.nextGossipNanos = nowNanos;
         this.lastInputNanos = nowNanos;
         this.lateCountedNanos = nowNanos - state.intervalNanos;
@@ -115,53 +113,8 @@ public final class Swim {
     /** Takes a packet from the network. What it claims is believed as far as the protocol allows and no further. */
     public List<Output> receive(long nowNanos, Packet packet) {
         notice(nowNanos);
-        NodeId from = packet.from();
-        Fact gone = state.table.tombstone(from);
-        if (gone != null) {
-            state.count(Counter.STALE_FACTS);
-            beliefs.tell(nowNanos, from, gone);
-        } else if (!from.equals(state.self.node())) {
-            hear(nowNanos, packet);
-        }
+        reception.receive(nowNanos, packet);
         return done(nowNanos);
-    }
-
-    private void hear(long nowNanos, Packet packet) {
-        state.clock.heard(nowNanos);
-        NodeId from = packet.from();
-        hearGossip(nowNanos, packet);
-        beliefs.hearFrom(nowNanos, packet);
-        Message message = packet.message();
-        if (message instanceof Message.Ping ping) {
-            answer(from, ping);
-        } else if (message instanceof Message.Ack ack) {
-            acked(nowNanos, packet, ack);
-        } else if (message instanceof Message.IndirectPing ping) {
-            whenKnown(from, () -> probing.relay(nowNanos, from, ping));
-        } else if (message instanceof Message.Nack nack) {
-            probing.nacked(from, nack.sequence());
-        } else if (message instanceof Message.Gone gone) {
-            replaced(nowNanos, packet, gone);
-        } else if (message instanceof Message.Witness witness) {
-            whenKnown(from, () -> witness(nowNanos, witness));
-        } else if (message instanceof Message.Summary summary) {
-            whenKnown(from, () -> exchanges.answer(nowNanos, from, summary.buckets()));
-        } else if (message instanceof Message.Facts facts) {
-            whenKnown(from, () -> exchanged(nowNanos, from, facts));
-        } else if (!(message instanceof Message.Gossip)) {
-            throw new AssertionError("unhandled " + message);
-        }
-    }
-
-    /** Of others a sender that is not known, perhaps as it has just joined, may say that they live, and no more. */
-    private void hearGossip(long nowNanos, Packet packet) {
-        NodeId from = packet.from();
-        for (Fact fact : packet.gossip()) {
-            boolean isHarmless = fact.status() == Status.ALIVE || fact.node().equals(from);
-            if (isHarmless || state.table.find(from) != null) {
-                beliefs.learn(nowNanos, fact, Beliefs.Origin.GOSSIP);
-            }
-        }
     }
 
     /** Replaces the contact points: each is pinged until a node is known there, and again once that one is gone. */
@@ -187,19 +140,14 @@ public final class Swim {
      */
     public List<Output> describe(long nowNanos, byte[] metadata) {
         notice(nowNanos);
-        state.self = state.self.describedBy(new Metadata(state.self.metadata().version() + 1, metadata));
-        beliefs.announce(nowNanos, state.self);
+        beliefs.own.describe(nowNanos, metadata);
         return done(nowNanos);
     }
 
     /** Says that this node is leaving; it goes on probing and answering. */
     public List<Output> leave(long nowNanos) {
         notice(nowNanos);
-        if (!state.self.isLeaving()) {
-            state.self = state.self.leaving();
-            beliefs.announce(nowNanos, state.self);
-            tellSome(state.self);
-        }
+        beliefs.own.leave(nowNanos);
         return done(nowNanos);
     }
 
@@ -207,7 +155,7 @@ public final class Swim {
     public List<Output> remove(long nowNanos, NodeId node) {
         notice(nowNanos);
         if (node.equals(state.self.node())) {
-            tellSome(state.self.ended(Status.LEFT));
+            beliefs.own.farewell();
         } else {
             contacts.forget(node);
             beliefs.end(nowNanos, node);
@@ -265,11 +213,7 @@ public final class Swim {
 
     /** The run that is held at an address, unless it is gone. */
     public Optional<NodeId> liveAt(ContactPoint address) {
-        if (MemberTable.isSameAddress(address.anyRun(), state.self.node())) {
-            return Optional.of(state.self.node());
-        }
-        Fact held = state.table.at(address.anyRun());
-        return held == null ? Optional.empty() : Optional.of(held.node());
+        return state.liveAt(address);
     }
 
     /** How suspicious the silence of {@code node} is at first hand: 0 when it has just answered, never infinite. */
@@ -321,105 +265,6 @@ public final class Swim {
     /** How long a node that is accused now has to refute at least, in this cluster. */
     public Duration leastSuspicion() {
         return Duration.ofNanos(state.leastSuspicionNanos());
-    }
-
-    private void answer(NodeId from, Message.Ping ping) {
-        NodeId target = ping.target();
-        boolean isMeant = target.uid() == NodeId.ANY_RUN
-                || target.equals(state.self.node())
-                || (!state.keeps(Rule.RUNS_DIFFER) && MemberTable.isSameAddress(target, state.self.node()));
-        if (isMeant) {
-            boolean introduces = target.uid() == NodeId.ANY_RUN || state.table.find(from) == null;
-            List<Fact> first = introduces ? List.of(state.self) : List.of();
-            state.send(from, state.ack(ping.sequence(), state.self.node(), from), first);
-        } else {
-            state.sendBare(from, new Message.Gone(ping.sequence(), target), List.of(state.self));
-        }
-    }
-
-    private void acked(long nowNanos, Packet packet, Message.Ack ack) {
-        NodeId from = packet.from();
-        probing.acked(nowNanos, from, ack);
-        Optional<Contacts.Question> question = contacts.answered(from, ack.sequence());
-        if (ack.belief().isPresent()) {
-            beliefs.hearBelief(nowNanos, ack.belief().get());
-        } else {
-            state.sendBare(from, new Message.Gossip(), List.of(state.self));
-        }
-        if (question.isPresent()) {
-            found(nowNanos, packet, question.get());
-        } else {
-            exchanges.compare(nowNanos, from, ack.digest());
-        }
-    }
-
-    /**
-     * A node was found where one was looked for. Only one run at a time listens at an address, and this one did so after the
-     * question was asked: any other that was known or heard of there before the question has ended. One that became known only
-     * since then may be the newer: the address is asked again.
-     */
-    private void found(long nowNanos, Packet packet, Contacts.Question question) {
-        NodeId from = packet.from();
-        NodeId sought = question.sought();
-        Optional<NodeId> held = liveAt(from.contactPoint()).filter(run -> !run.equals(from));
-        if (held.isPresent() && !held.get().equals(question.held())) {
-            contacts.verify(nowNanos, from);
-            return;
-        }
-        held.ifPresent(run -> beliefs.replace(nowNanos, run));
-        if (sought.uid() != NodeId.ANY_RUN && !sought.equals(from)) {
-            beliefs.replace(nowNanos, sought);
-        }
-        packet.gossip().forEach(fact -> beliefs.learn(nowNanos, fact, Beliefs.Origin.GOSSIP));
-        if (sought.uid() == NodeId.ANY_RUN || sought.equals(from)) {
-            exchanges.begin(from);
-        }
-    }
-
-    /** Another run listens where {@code gone} was: it is gone for certain, and the sender is alive. */
-    private void replaced(long nowNanos, Packet packet, Message.Gone gone) {
-        boolean isAsked = probing.gone(gone.sequence(), gone.gone())
-                || contacts.answered(packet.from(), gone.sequence()).isPresent();
-        if (isAsked && MemberTable.isSameAddress(packet.from(), gone.gone())) {
-            contacts.forget(gone.gone());
-            beliefs.replace(nowNanos, gone.gone());
-            packet.gossip().forEach(fact -> beliefs.learn(nowNanos, fact, Beliefs.Origin.GOSSIP));
-        }
-    }
-
-    private void witness(long nowNanos, Message.Witness witness) {
-        Fact accused = state.table.find(witness.target());
-        if (accused != null
-                && accused.incarnation() == witness.incarnation()
-                && accused.status() == Status.SUSPECT
-                && !accused.suspecting().contains(state.self.node().uid())) {
-            probing.witness(nowNanos, accused);
-        }
-    }
-
-    private void exchanged(long nowNanos, NodeId from, Message.Facts facts) {
-        facts.facts().forEach(fact -> beliefs.learn(nowNanos, fact, originOfExchange(nowNanos)));
-        exchanges.give(nowNanos, from, facts.wanted());
-    }
-
-    /** What its contacts tell a newcomer is known to all others already. */
-    private Beliefs.Origin originOfExchange(long nowNanos) {
-        boolean isNewcomer = nowNanos - startedNanos < 5 * state.intervalNanos;
-        return isNewcomer ? Beliefs.Origin.WELCOME : Beliefs.Origin.EXCHANGE;
-    }
-
-    private void whenKnown(NodeId from, Runnable action) {
-        if (state.table.find(from) != null) {
-            action.run();
-        }
-    }
-
-    private void tellSome(Fact fact) {
-        int enough =
-                LEAVE_ACQUAINTANCES + (int) Math.ceil(StrictMath.log(state.clusterSize() + 1.0) / StrictMath.log(2));
-        for (Fact listener : state.pick(enough, SwimState::isAlive)) {
-            state.sendBare(listener.node(), new Message.Gossip(), List.of(fact));
-        }
     }
 
     private void gossip(long nowNanos) {

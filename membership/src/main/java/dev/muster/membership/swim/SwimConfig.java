@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
     static final String ROOT = "muster.swim";
 
-    public static final List<String> PROFILES = List.of("local", "lan", "wan");
+    private static final List<String> PROFILES = List.of("local", "lan", "wan");
     private static final Duration SHORTEST = Duration.ofSeconds(1);
     private static final Duration LONGEST = Duration.ofMinutes(10);
 
@@ -36,18 +36,23 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
      */
     public static SwimConfig of(Config config) {
         try {
-            String profile = config.getString(ROOT + ".profile").toLowerCase(Locale.ROOT);
-            if (!PROFILES.contains(profile)) {
-                throw new IllegalArgumentException(
-                        ROOT + ".profile must be one of " + String.join(", ", PROFILES) + ", was " + profile);
-            }
-            return ofProfile(config, profile);
+            return ofProfile(config, profileOf(config, ROOT));
         } catch (ConfigException fault) {
             throw new IllegalArgumentException(String.valueOf(fault.getMessage()), fault);
         }
     }
 
-    /** The same for a profile that is known to exist. */
+    /** The profile that is chosen under {@code root}. */
+    public static String profileOf(Config config, String root) {
+        String profile = config.getString(root + ".profile").toLowerCase(Locale.ROOT);
+        if (!PROFILES.contains(profile)) {
+            throw new IllegalArgumentException(
+                    root + ".profile must be one of " + String.join(", ", PROFILES) + ", was " + profile);
+        }
+        return profile;
+    }
+
+    /** The settings of a profile that is known to exist. */
     static SwimConfig ofProfile(Config config, String profile) {
         String key = ROOT + "." + profile;
         String probe = key + ".probe.";

@@ -8,6 +8,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.SwimMetrics;
 import dev.muster.membership.swim.Fact.Metadata;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
+import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.security.SecureRandom;
 import java.util.Collection;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
@@ -25,6 +27,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.ExtensionId;
 import org.apache.pekko.actor.ExtensionIdProvider;
+import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -32,6 +35,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterActorRefProvider;
 import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
 
 /**
  * The SWIM of one actor system. Every actor system has this extension; SWIM itself runs where the system is a node of a
@@ -64,11 +68,6 @@ public final class SwimExtension implements Extension {
     /** The one of {@code system}. */
     public static SwimExtension get(ActorSystem system) {
         return SwimExtensionId.INSTANCE.get(system);
-    }
-
-    /** Whether SWIM was started in this actor system. */
-    public boolean isRunning() {
-        return running.isPresent();
     }
 
     /** This node; empty where SWIM does not run. */
@@ -156,23 +155,32 @@ public final class SwimExtension implements Extension {
                 System::nanoTime,
                 () -> stopNode(cluster));
         ActorRef actor = system.systemActorOf(
-                Adapter.props(
-                        () -> ControlTransport.receiving(
-                                SwimActor.Command.class, following(cluster, setup), SwimActor.Received::new),
-                        DispatcherSelector.fromConfig(DISPATCHER)),
+                props(
+                        SwimActor.Command.class,
+                        SwimActor.Received::new,
+                        SwimActor.Followed::new,
+                        SwimActor.create(setup)),
                 ACTOR_NAME);
         new SwimAccess(view, settings.linkFailedAfter()).register(system.eventStream());
         system.registerOnTermination(() -> SwimAccess.forget(system.eventStream()));
         return new Running(self, view, transport, actor);
     }
 
-    private static Behavior<SwimActor.Command> following(Cluster cluster, SwimActor.Setup setup) {
-        return Behaviors.setup(context -> {
-            ActorRef follower = Adapter.toClassic(
-                    context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, SwimActor.Followed::new));
-            cluster.subscribe(follower, ClusterEvent.initialStateAsEvents(), ClusterEvent.ClusterDomainEvent.class);
-            return SwimActor.create(setup);
+    /** {@code behavior} on a thread of its own, told of the frames that others send it and of all events of the cluster. */
+    public static <C> Props props(
+            Class<C> commands,
+            Function<ControlFrame, C> received,
+            Function<ClusterDomainEvent, C> followed,
+            Behavior<C> behavior) {
+        Behavior<C> following = Behaviors.setup(context -> {
+            ActorRef follower = Adapter.toClassic(context.messageAdapter(ClusterDomainEvent.class, followed::apply));
+            Cluster.get(context.getSystem())
+                    .subscribe(follower, ClusterEvent.initialStateAsEvents(), ClusterDomainEvent.class);
+            return behavior;
         });
+        return Adapter.props(
+                () -> ControlTransport.receiving(commands, following, received),
+                DispatcherSelector.fromConfig(DISPATCHER));
     }
 
     /** A member tells the others and stops as if it was downed; a node that is no member only stops. */

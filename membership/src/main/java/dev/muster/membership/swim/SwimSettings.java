@@ -46,7 +46,7 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         /** Checks each value. */
         public Suspicion {
             requireBetween("least", least, Duration.ofMillis(20), Duration.ofMinutes(10));
-            requireBetween("factor", factor, 1, 20);
+            requireBetween("factor", factor, 1.0, 20.0);
             requireBetween("confirmations", confirmations, 0, SuspectingNodes.MOST - 1);
         }
     }
@@ -66,7 +66,7 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         public Gossip {
             requireBetween("interval", interval, Duration.ofMillis(10), Duration.ofMinutes(1));
             requireBetween("fanout", fanout, 1, 16);
-            requireBetween("retransmits", retransmits, 1, 10);
+            requireBetween("retransmits", retransmits, 1.0, 10.0);
             requireBetween("packetBytes", packetBytes, 1200, 8192);
         }
     }
@@ -96,15 +96,6 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         requireBetween("gossip.interval", gossip.interval(), Duration.ofMillis(10), probe.interval());
     }
 
-    /** For nodes on one machine. */
-    public static SwimSettings local() {
-        return new SwimSettings(
-                new Probe(Duration.ofMillis(200), Duration.ofMillis(20), Duration.ofMillis(100), 3),
-                new Suspicion(Duration.ofSeconds(2), 6, 3),
-                new Gossip(Duration.ofMillis(50), 3, 3, 1400),
-                new Exchange(Duration.ofSeconds(15), Duration.ofSeconds(15), Duration.ofHours(24)));
-    }
-
     /** For nodes on one local network. */
     public static SwimSettings lan() {
         return new SwimSettings(
@@ -112,20 +103,6 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
                 new Suspicion(Duration.ofSeconds(4), 6, 3),
                 new Gossip(Duration.ofMillis(200), 3, 3, 1400),
                 new Exchange(Duration.ofSeconds(30), Duration.ofSeconds(30), Duration.ofHours(24)));
-    }
-
-    /** For nodes far apart. */
-    public static SwimSettings wan() {
-        return new SwimSettings(
-                new Probe(Duration.ofSeconds(3), Duration.ofMillis(300), Duration.ofSeconds(2), 3),
-                new Suspicion(Duration.ofSeconds(12), 6, 3),
-                new Gossip(Duration.ofMillis(500), 4, 3, 1400),
-                new Exchange(Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofHours(24)));
-    }
-
-    /** The same with other probing. */
-    public SwimSettings with(Probe other) {
-        return new SwimSettings(other, suspicion, gossip, exchange);
     }
 
     /** The same with other suspicion. */
@@ -138,31 +115,14 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         return new SwimSettings(probe, suspicion, other, exchange);
     }
 
-    /** The same with other exchanges. */
-    public SwimSettings with(Exchange other) {
-        return new SwimSettings(probe, suspicion, gossip, other);
-    }
-
-    private static void requireBetween(String name, Duration value, Duration least, Duration most) {
+    private static <T extends Comparable<T>> void requireBetween(String name, T value, T least, T most) {
         if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
             throw new IllegalArgumentException(
                     name + " must be between " + text(least) + " and " + text(most) + ", was " + text(value));
         }
     }
 
-    private static void requireBetween(String name, double value, double least, double most) {
-        if (!(value >= least && value <= most)) {
-            throw new IllegalArgumentException(name + " must be between " + least + " and " + most + ", was " + value);
-        }
-    }
-
-    private static void requireBetween(String name, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(name + " must be between " + least + " and " + most + ", was " + value);
-        }
-    }
-
-    private static String text(Duration duration) {
-        return duration.toMillis() + " ms";
+    private static String text(Object value) {
+        return value instanceof Duration duration ? duration.toMillis() + " ms" : value.toString();
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.membership.swim;
 
+import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.phi.LossRate;
 import dev.muster.membership.phi.RoundTripPrior;
@@ -8,8 +9,8 @@ import dev.muster.membership.phi.SuspicionLevel;
 import dev.muster.membership.swim.Message.Belief;
 import dev.muster.membership.swim.Message.Packet;
 import dev.muster.membership.swim.Output.Link;
+import dev.muster.membership.swim.SwimState.Peer;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -21,11 +22,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** What the parts of the machine share: who this node is, what it believes, and what it wants done. */
+@SuppressWarnings("EnumOrdinal") // an index into the counts, which never leaves this class
 final class SwimState {
-    private static final class Count {
-        long value;
-    }
-
     /** What a packet with an ack takes beside its gossip and the hosts of its sender and of the node it is about. */
     private static final int HEADER_BYTES = 72;
 
@@ -39,9 +37,10 @@ final class SwimState {
     final RoundTripPrior prior = new RoundTripPrior();
     final LossRate loss = new LossRate();
     final long intervalNanos;
+    final long startedNanos;
 
     private final Map<NodeId, Peer> peers = new HashMap<>();
-    private final Map<Counter, Count> counts = new EnumMap<>(Counter.class);
+    private final long[] counts = new long[Counter.values().length];
     private List<Output> outputs = new ArrayList<>();
     private int sizeOfLimit = -1;
     private int limit;
@@ -60,6 +59,7 @@ final class SwimState {
         this.random = random;
         this.intervalNanos = settings.probe().interval().toNanos();
         this.clock = new LiveClock(2 * intervalNanos, nowNanos);
+        this.startedNanos = nowNanos;
         this.changedNanos = nowNanos;
     }
 
@@ -72,12 +72,11 @@ final class SwimState {
     }
 
     void count(Counter counter, int by) {
-        counts.computeIfAbsent(counter, first -> new Count()).value += by;
+        counts[counter.ordinal()] += by;
     }
 
     long counted(Counter counter) {
-        Count found = counts.get(counter);
-        return found == null ? 0 : found.value;
+        return counts[counter.ordinal()];
     }
 
     Peer peer(NodeId node) {
@@ -196,8 +195,7 @@ final class SwimState {
 
     /** Whether {@code message} has to tell its addressee that it is accused (Lifeguard section IV.C, the buddy system). */
     private boolean tells(Fact held, Message message) {
-        boolean isAccused = held.status() == Status.SUSPECT || held.status() == Status.UNREACHABLE;
-        return isAccused && (message instanceof Message.Ping ? keeps(Rule.BUDDY) : keeps(Rule.ECHO));
+        return held.isAccused() && (message instanceof Message.Ping ? keeps(Rule.BUDDY) : keeps(Rule.ECHO));
     }
 
     Message.Ack ack(long sequence, NodeId subject, NodeId asker) {
@@ -214,6 +212,35 @@ final class SwimState {
     /** The sum over all that this node believes, itself included. */
     long digest() {
         return table.digest() + MemberTable.hash(self);
+    }
+
+    /** Passes {@code fact} on by gossip. */
+    void spread(Fact fact) {
+        if (!keeps(Rule.COUNTS_STAY)) {
+            updates.recount();
+        }
+        updates.add(fact);
+    }
+
+    void worsenHealth(int by) {
+        if (keeps(Rule.LOCAL_HEALTH)) {
+            health.worsen(by);
+        }
+    }
+
+    void improveHealth() {
+        if (keeps(Rule.LOCAL_HEALTH)) {
+            health.improve();
+        }
+    }
+
+    /** The run that is held at an address, unless it is gone. */
+    Optional<NodeId> liveAt(ContactPoint address) {
+        if (MemberTable.isSameAddress(address.anyRun(), self.node())) {
+            return Optional.of(self.node());
+        }
+        Fact held = table.at(address.anyRun());
+        return held == null ? Optional.empty() : Optional.of(held.node());
     }
 
     List<Fact> pick(int count, Predicate<Fact> fits) {

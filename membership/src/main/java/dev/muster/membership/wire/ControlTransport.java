@@ -47,9 +47,13 @@ public final class ControlTransport {
             return;
         }
         counts.sent();
-        Address address = new Address(selfAddress.protocol(), selfAddress.system(), to.host(), to.port());
-        ActorPath receiver = RootActorPath.apply(address, "/").descendant(path);
+        ActorPath receiver = RootActorPath.apply(addressOf(to), "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
+    }
+
+    /** Where Pekko knows {@code node}. */
+    public Address addressOf(NodeId node) {
+        return new Address(selfAddress.protocol(), selfAddress.system(), node.host(), node.port());
     }
 
     /**

@@ -4,7 +4,10 @@ import dev.muster.membership.NodeId;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
 
 /**
  * Reads what {@link FrameWriter} wrote, from bytes that anyone may have sent. Every length and count is checked
@@ -91,6 +94,25 @@ public final class FrameReader {
                     "count " + count + " does not fit the " + remaining() + " bytes that are left");
         }
         return count;
+    }
+
+    /** A {@link #count}, and so many entries. */
+    public <E> List<E> list(int most, int bytesEach, Function<FrameReader, E> entry) {
+        int count = count(most, bytesEach);
+        List<E> entries = new ArrayList<>(count);
+        for (int index = 0; index < count; index++) {
+            entries.add(entry.apply(this));
+        }
+        return entries;
+    }
+
+    /** One of {@code choices}, by its place among them from 1. */
+    public <E> E oneOf(List<E> choices) {
+        int place = (int) varintAtMost(choices.size());
+        if (place == 0) {
+            throw new MalformedFrameException("code must be between 1 and " + choices.size() + ", was 0");
+        }
+        return choices.get(place - 1);
     }
 
     /** Bytes, at most {@code most} of them. */

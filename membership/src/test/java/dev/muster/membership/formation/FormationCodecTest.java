@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.lease.DowningCodec.Packet;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;

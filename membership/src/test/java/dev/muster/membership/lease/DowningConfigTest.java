@@ -20,16 +20,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DowningConfigTest {
     @Test
     void the_defaults_that_operators_read_are_those_of_the_settings() {
-        assertThat(settings("profile = local, hosts-ask-for-lease = on")).isEqualTo(DowningSettings.local());
+        assertThat(settings("profile = local, hosts-ask-for-lease = on")).isEqualTo(local());
         assertThat(settings("profile = lan, hosts-ask-for-lease = on")).isEqualTo(DowningSettings.lan());
-        assertThat(settings("profile = wan, hosts-ask-for-lease = on")).isEqualTo(DowningSettings.wan());
+        assertThat(settings("profile = wan, hosts-ask-for-lease = on")).isEqualTo(wan());
     }
 
     @Test
     void the_profile_is_that_of_failure_detection_unless_another_is_set() {
         Config local = with("muster.swim.profile = local, muster.downing.hosts-ask-for-lease = on");
 
-        assertThat(DowningConfig.of(local).settings()).isEqualTo(DowningSettings.local());
+        assertThat(DowningConfig.of(local).settings()).isEqualTo(local());
     }
 
     @Test
@@ -96,5 +96,25 @@ class DowningConfigTest {
         return ConfigFactory.parseString(settings)
                 .withFallback(ConfigFactory.defaultReferenceUnresolved())
                 .resolve();
+    }
+
+    /** For nodes on one machine. */
+    private static DowningSettings local() {
+        return new DowningSettings(
+                new KeepMajority(""),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(3),
+                Duration.ofMillis(300),
+                Duration.ofSeconds(5));
+    }
+
+    /** For nodes far apart. */
+    private static DowningSettings wan() {
+        return new DowningSettings(
+                new KeepMajority(""),
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(10),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(60));
     }
 }

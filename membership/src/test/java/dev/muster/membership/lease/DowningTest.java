@@ -20,6 +20,8 @@ import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.downing.Sketch;
 import dev.muster.membership.lease.Deaths.Port;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
 import java.util.List;

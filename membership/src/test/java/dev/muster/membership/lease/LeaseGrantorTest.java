@@ -14,6 +14,8 @@ import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Sketch;
 import dev.muster.membership.lease.Deaths.Port;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import dev.muster.membership.swim.Isolation;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -9,6 +9,8 @@ import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Sketch;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.lease.Deaths.Port;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;

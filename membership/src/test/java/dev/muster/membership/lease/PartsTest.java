@@ -3,8 +3,12 @@ package dev.muster.membership.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.lease.Deaths.Port;
 import dev.muster.membership.lease.LeaseHolder.OwnLease;
+import dev.muster.membership.lease.Message.Claim;
+import dev.muster.membership.lease.Message.RemainingLease;
 import dev.muster.membership.lease.Victims.Calm;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,12 +133,12 @@ class PartsTest {
 
     @Test
     void the_lease_outside_is_let_go_once_nobody_was_missing_for_long_enough() {
-        ExternalLease lease = new ExternalLease(Duration.ofNanos(10));
+        ExternalLease lease = new ExternalLease(new LeaseMajority("", Duration.ZERO, Duration.ofNanos(10)));
         List<Output> outputs = new ArrayList<>();
-        assertThat(lease.isHeld(0, Duration.ZERO, outputs)).isFalse();
-        assertThat(lease.isHeld(1, Duration.ZERO, outputs)).isFalse();
+        assertThat(lease.admits(0, Census.EMPTY, new TreeSet<>(), outputs)).isFalse();
+        assertThat(lease.admits(1, Census.EMPTY, new TreeSet<>(), outputs)).isFalse();
         lease.acquired(5);
-        assertThat(lease.isHeld(6, Duration.ZERO, outputs)).isTrue();
+        assertThat(lease.admits(6, Census.EMPTY, new TreeSet<>(), outputs)).isTrue();
 
         lease.tick(15, true, outputs);
         lease.tick(24, false, outputs);

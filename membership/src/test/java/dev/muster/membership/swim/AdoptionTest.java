@@ -106,7 +106,7 @@ class AdoptionTest {
 
         SwimExtension swim = SwimExtension.get(system);
 
-        assertThat(swim.isRunning()).isFalse();
+        assertThat(swim.self()).isEmpty();
         assertThat(swim.health()).isEqualTo(MembershipHealth.UNKNOWN);
         assertThat(swim.metrics()).isEqualTo(SwimMetrics.NONE);
         assertThat(SwimAccess.find(system.eventStream())).isEmpty();

@@ -265,7 +265,7 @@ class ProbeTest {
     @Test
     void so_many_indirect_pings_are_under_way_and_no_more() {
         node.knowing(2, 3);
-        for (int request = 0; request < Probing.MOST_RELAYS; request++) {
+        for (int request = 0; request < Relays.MOST; request++) {
             relayed(2, request, node(3));
         }
 

@@ -15,9 +15,9 @@ class SwimConfigTest {
 
     @Test
     void the_defaults_that_operators_read_are_those_of_the_settings() {
-        assertThat(SwimConfig.ofProfile(REFERENCE, "local").swim()).isEqualTo(SwimSettings.local());
+        assertThat(SwimConfig.ofProfile(REFERENCE, "local").swim()).isEqualTo(local());
         assertThat(SwimConfig.ofProfile(REFERENCE, "lan").swim()).isEqualTo(SwimSettings.lan());
-        assertThat(SwimConfig.ofProfile(REFERENCE, "wan").swim()).isEqualTo(SwimSettings.wan());
+        assertThat(SwimConfig.ofProfile(REFERENCE, "wan").swim()).isEqualTo(wan());
         assertThat(SwimConfig.of(REFERENCE)).isEqualTo(new SwimConfig(SwimSettings.lan(), Duration.ofSeconds(15)));
     }
 
@@ -27,10 +27,13 @@ class SwimConfigTest {
 
         SwimConfig read = SwimConfig.of(config);
 
-        SwimSettings.Probe wan = SwimSettings.wan().probe();
+        SwimSettings.Probe wan = wan().probe();
         assertThat(read.swim())
-                .isEqualTo(SwimSettings.wan()
-                        .with(new SwimSettings.Probe(wan.interval(), wan.leastTimeout(), wan.mostTimeout(), 5)));
+                .isEqualTo(new SwimSettings(
+                        new SwimSettings.Probe(wan.interval(), wan.leastTimeout(), wan.mostTimeout(), 5),
+                        wan().suspicion(),
+                        wan().gossip(),
+                        wan().exchange()));
     }
 
     @ParameterizedTest(name = "{0} => {1}")
@@ -56,5 +59,23 @@ class SwimConfigTest {
 
     private static Config with(String settings) {
         return ConfigFactory.parseString(settings).withFallback(REFERENCE);
+    }
+
+    /** For nodes on one machine. */
+    private static SwimSettings local() {
+        return new SwimSettings(
+                new SwimSettings.Probe(Duration.ofMillis(200), Duration.ofMillis(20), Duration.ofMillis(100), 3),
+                new SwimSettings.Suspicion(Duration.ofSeconds(2), 6, 3),
+                new SwimSettings.Gossip(Duration.ofMillis(50), 3, 3, 1400),
+                new SwimSettings.Exchange(Duration.ofSeconds(15), Duration.ofSeconds(15), Duration.ofHours(24)));
+    }
+
+    /** For nodes far apart. */
+    private static SwimSettings wan() {
+        return new SwimSettings(
+                new SwimSettings.Probe(Duration.ofSeconds(3), Duration.ofMillis(300), Duration.ofSeconds(2), 3),
+                new SwimSettings.Suspicion(Duration.ofSeconds(12), 6, 3),
+                new SwimSettings.Gossip(Duration.ofMillis(500), 4, 3, 1400),
+                new SwimSettings.Exchange(Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofHours(24)));
     }
 }

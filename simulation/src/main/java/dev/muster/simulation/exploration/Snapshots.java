@@ -15,9 +15,12 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +40,7 @@ final class Snapshots {
     private final long horizonNanos;
     private List<Long> votes = List.of();
     private final Digest digest;
+    private final Set<Object> digested = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** Digests what is so at {@code nowNanos}. */
     Snapshots(long nowNanos, long horizonNanos, Digest digest) {
@@ -46,10 +50,15 @@ final class Snapshots {
     }
 
     // ---- copies
-    // ------------------------------------------------------------------------------------------------------
 
     /** Gives {@code to}, which was made with the same arguments, the state of {@code from}. What is replaced and never changed is shared. */
     static <M> M copy(M from, M to) {
+        copy(from, to, Collections.newSetFromMap(new IdentityHashMap<>()));
+        return to;
+    }
+
+    /** A part that several others use is copied once. */
+    private static void copy(Object from, Object to, Set<Object> done) {
         try {
             for (Field field : fieldsOf(from.getClass())) {
                 Object value = field.get(from);
@@ -61,11 +70,10 @@ final class Snapshots {
                 } else if (value instanceof Collection<?> collection) {
                     Collection<Object> target = (Collection<Object>) field.get(to);
                     collection.forEach(each -> target.add(copied(each)));
-                } else if (value != null && isMachine(value)) {
-                    copy(value, field.get(to));
+                } else if (value != null && isMachine(value) && done.add(value)) {
+                    copy(value, field.get(to), done);
                 }
             }
-            return to;
         } catch (IllegalAccessException closed) {
             throw new AssertionError(closed);
         }
@@ -126,7 +134,6 @@ final class Snapshots {
     }
 
     // ---- digests
-    // -----------------------------------------------------------------------------------------------------
 
     /** Adds all that {@code core} remembers, and what waits for it. */
     void add(Downing core, List<Message> waiting) {
@@ -186,7 +193,9 @@ final class Snapshots {
         } else if (value instanceof Record record) {
             addRecord(record);
         } else if (value != null && isMachine(value)) {
-            add(value);
+            if (digested.add(value)) {
+                add(value);
+            }
         } else if (value != null) {
             throw new AssertionError("cannot digest a " + value.getClass());
         }

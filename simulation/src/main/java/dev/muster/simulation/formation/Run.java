@@ -5,10 +5,10 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.Formation;
 import dev.muster.membership.formation.FormationCodec;
+import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.formation.Message;
 import dev.muster.membership.formation.Origin;
 import dev.muster.membership.formation.Output;
-import dev.muster.membership.formation.Packet;
 import dev.muster.membership.formation.Standing;
 import dev.muster.simulation.Timer;
 import java.nio.ByteBuffer;
@@ -95,7 +95,6 @@ final class Run implements Output.Handler {
     }
 
     // ---- discovery
-    // ---------------------------------------------------------------------------------------------------
 
     private void discover() {
         SortedSet<ContactPoint> truth = world.plan().truth();
@@ -129,7 +128,6 @@ final class Run implements Output.Handler {
     }
 
     // ---- the group
-    // ---------------------------------------------------------------------------------------------------
 
     private void beat() {
         long nowNanos = world.network().nowNanos();
@@ -173,7 +171,6 @@ final class Run implements Output.Handler {
     }
 
     // ---- the cluster
-    // -------------------------------------------------------------------------------------------------
 
     private void gossipMembers() {
         if (cluster != 0) {
@@ -225,7 +222,6 @@ final class Run implements Output.Handler {
     }
 
     // ---- carrying out
-    // ------------------------------------------------------------------------------------------------
 
     void receive(Frame frame) {
         if (frame instanceof Frame.Beat beat) {
