@@ -67,7 +67,6 @@ public final class Daemon {
     }
 
     // ---- joining and leaving
-    // -----------------------------------------------------------------------------------------
 
     /** Forms a cluster. */
     public void form() {
@@ -133,7 +132,6 @@ public final class Daemon {
     }
 
     // ---- gossip
-    // ------------------------------------------------------------------------------------------------------
 
     /** Whom it may send gossip to: not those whom it does not reach itself. */
     public long peers() {
@@ -180,7 +178,6 @@ public final class Daemon {
     }
 
     // ---- the leader
-    // --------------------------------------------------------------------------------------------------
 
     /** What each run does from time to time: the leader moves members on if everybody has seen the same. */
     public void act() {

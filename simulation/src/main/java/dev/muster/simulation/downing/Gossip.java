@@ -58,7 +58,6 @@ public final class Gossip {
     }
 
     // ---- who is in it
-    // ------------------------------------------------------------------------------------------------
 
     public long in(Phase phase) {
         return byPhase[phase.ordinal()];
@@ -121,7 +120,6 @@ public final class Gossip {
     }
 
     // ---- changes
-    // -----------------------------------------------------------------------------------------------------
 
     /** The same with {@code run} in another phase, a member or not. */
     Gossip with(int run, Phase phase) {
@@ -199,7 +197,6 @@ public final class Gossip {
     }
 
     // ---- versions
-    // ----------------------------------------------------------------------------------------------------
 
     /** How this version relates to {@code other}. */
     Order compare(Gossip other) {

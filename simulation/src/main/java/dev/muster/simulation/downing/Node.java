@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /** One run: the real core of downing, and stand-ins for what it stands between. Does what the actors do in a real node. */
-final class Node implements Output.Handler {
+final class Node implements SimulatedShell {
     private static final DowningCodec CODEC = new DowningCodec("simulation");
     private static final int GOSSIPS = 3;
 
@@ -82,7 +82,6 @@ final class Node implements Output.Handler {
     }
 
     // ---- what happens to it
-    // ------------------------------------------------------------------------------------------
 
     private void tick() {
         if (daemon.isMember()) {
@@ -280,7 +279,6 @@ final class Node implements Output.Handler {
     }
 
     // ---- what it does
-    // ------------------------------------------------------------------------------------------------
 
     private void tell(int to, Notice notice) {
         if (daemon.gossip().isRemoved(to) && !(notice instanceof Notice.Quarantined)) {
@@ -314,21 +312,6 @@ final class Node implements Output.Handler {
         Port port = world.knock(this, world.cast.run(output.node()));
         long waitNanos = port == Port.SILENT ? world.plan.tickNanos() : World.MILLISECOND;
         world.network.after(name, waitNanos, () -> carryOut(core.tried(clock(), output.node(), port)));
-    }
-
-    @Override
-    public void lease(Output.Lease output) {
-        // looked up when it matters
-    }
-
-    @Override
-    public void entitled(Output.Entitled output) {
-        // told to people only
-    }
-
-    @Override
-    public void lapsed(Output.Lapsed output) {
-        // told to people only
     }
 
     @Override
@@ -368,16 +351,6 @@ final class Node implements Output.Handler {
 
     private void recorded(ClusterRecord present) {
         carryOut(core.recorded(clock(), present));
-    }
-
-    @Override
-    public void acquire(Output.Acquire output) {
-        throw new AssertionError("no strategy here needs " + output);
-    }
-
-    @Override
-    public void release(Output.Release output) {
-        throw new AssertionError("no strategy here needs " + output);
     }
 
     @Override

@@ -31,7 +31,6 @@ final class Region {
     }
 
     // ---- as a host
-    // ---------------------------------------------------------------------------------------------------
 
     void host(Notice.Host order) {
         if (order.epoch() > seenEpochs[order.shard()]) {
@@ -56,7 +55,6 @@ final class Region {
     }
 
     // ---- as the coordinator
-    // ------------------------------------------------------------------------------------------
 
     /** Whether this run is the oldest that counts, as far as it sees. */
     boolean isCoordinator(Gossip seen) {

@@ -51,7 +51,6 @@ final class SwimDetector implements Detector, Output.Handler {
     }
 
     // ---- SWIM
-    // --------------------------------------------------------------------------------------------------------
 
     @Override
     public void heard(int run, long others) {
@@ -138,7 +137,6 @@ final class SwimDetector implements Detector, Output.Handler {
     }
 
     // ---- Pekko
-    // -------------------------------------------------------------------------------------------------------
 
     @Override
     public long unavailable(long members) {

@@ -113,7 +113,6 @@ public final class World implements Staging.Hooks {
     }
 
     // ---- who runs
-    // ----------------------------------------------------------------------------------------------------
 
     private Node start(int address) {
         Node node = new Node(this, address + lives[address]++ * cast.addresses);
@@ -247,7 +246,6 @@ public final class World implements Staging.Hooks {
     }
 
     // ---- its course
-    // ------------------------------------------------------------------------------------------------------
 
     /** Runs until all faults have ended. */
     void disturb() {
@@ -299,7 +297,6 @@ public final class World implements Staging.Hooks {
     }
 
     // ---- what must hold
-    // ----------------------------------------------------------------------------------------------
 
     /** The entities of a node act, as far as it lets them. */
     void acts(Node node) {

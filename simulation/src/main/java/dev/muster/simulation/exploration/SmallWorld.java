@@ -1,17 +1,10 @@
 package dev.muster.simulation.exploration;
 
-import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Phase;
-import dev.muster.membership.lease.Deaths.Port;
-import dev.muster.membership.lease.Downing;
 import dev.muster.membership.lease.Message;
-import dev.muster.membership.lease.Output;
-import dev.muster.membership.swim.Isolation;
-import dev.muster.membership.swim.Status;
 import dev.muster.simulation.Digest;
 import dev.muster.simulation.downing.Bits;
 import dev.muster.simulation.downing.Cast;
-import dev.muster.simulation.downing.ClusterViews;
 import dev.muster.simulation.downing.Daemon;
 import dev.muster.simulation.downing.Gossip;
 import dev.muster.simulation.downing.LinkSets;
@@ -20,19 +13,16 @@ import dev.muster.simulation.downing.Scenario.Disturbance;
 import dev.muster.simulation.downing.World.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * A small cluster in rounds. In each, those who run renew their leases, hear each other where links are open, tell who is silent,
  * gossip, and lead; so between two disturbances everything follows. What comes to a paused run waits.
  */
 final class SmallWorld {
-    private final Scenario scenario;
-    private final Cast cast;
+    final Scenario scenario;
+    final Cast cast;
     private final Site[] sites;
     private final Queue<Letter> letters = new ArrayDeque<>();
     private int links;
@@ -42,36 +32,13 @@ final class SmallWorld {
 
     record Letter(int from, int to, Message message) {}
 
-    /** One run, with what it holds of others. */
-    private static final class Site {
-        Daemon daemon;
-        Downing core;
-        Gossip shown;
-        boolean isRunning;
-        boolean isPaused;
-        long cleared;
-        final int[] silentRounds;
-        final long[] goneNanos;
-        final List<Letter> waiting = new ArrayList<>();
-
-        Site(int runs, Daemon daemon, Downing core) {
-            this.daemon = daemon;
-            this.core = core;
-            this.shown = daemon.gossip();
-            this.silentRounds = new int[runs];
-            this.goneNanos = new long[runs];
-            Arrays.fill(goneNanos, Long.MAX_VALUE);
-        }
-    }
-
     SmallWorld(Scenario scenario) {
         this.scenario = scenario;
         this.cast = new Cast(scenario.nodes() + scenario.strangers(), 1);
         this.sites = new Site[cast.runs];
         this.links = (1 << (cast.runs * cast.runs)) - 1;
         for (int run = 0; run < cast.runs; run++) {
-            Downing core = new Downing(cast.node(run), scenario.settings(), 0, scenario.off());
-            sites[run] = new Site(cast.runs, new Daemon(cast, run, 2), core);
+            sites[run] = new Site(this, run, new Daemon(cast, run, 2));
         }
         sites[0].isRunning = true;
         sites[0].daemon.form();
@@ -89,17 +56,7 @@ final class SmallWorld {
         hasSpoken = from.hasSpoken;
         sites = new Site[cast.runs];
         for (int run = 0; run < cast.runs; run++) {
-            Site old = from.sites[run];
-            Downing fresh = new Downing(cast.node(run), scenario.settings(), 0, scenario.off());
-            Site site = new Site(cast.runs, old.daemon.copy(), Snapshots.copy(old.core, fresh));
-            site.shown = old.shown;
-            site.isRunning = old.isRunning;
-            site.isPaused = old.isPaused;
-            site.cleared = old.cleared;
-            System.arraycopy(old.silentRounds, 0, site.silentRounds, 0, cast.runs);
-            System.arraycopy(old.goneNanos, 0, site.goneNanos, 0, cast.runs);
-            site.waiting.addAll(old.waiting);
-            sites[run] = site;
+            sites[run] = from.sites[run].copyInto(this);
         }
     }
 
@@ -108,7 +65,6 @@ final class SmallWorld {
     }
 
     // ---- disturbances
-    // ------------------------------------------------------------------------------------------------
 
     /** All that may be disturbed now. */
     List<Disturbance> disturbances() {
@@ -165,7 +121,7 @@ final class SmallWorld {
             case CRASH -> sites[what].isRunning = false;
             case LEAVE -> {
                 sites[what].daemon.leave(what);
-                look(what);
+                sites[what].look();
             }
             case JOIN -> join(what);
         }
@@ -189,15 +145,14 @@ final class SmallWorld {
                     && sites[other].daemon.join(run)) {
                 sites[run].isRunning = true;
                 sites[run].daemon.welcome(sites[other].daemon.gossip());
-                look(other);
-                look(run);
+                sites[other].look();
+                sites[run].look();
                 return;
             }
         }
     }
 
     // ---- a round
-    // -----------------------------------------------------------------------------------------------------
 
     /** The next half of a round: in one they speak of leases, in the other Pekko does its part. */
     void step() {
@@ -214,7 +169,7 @@ final class SmallWorld {
         nowNanos += Scenario.ROUND_NANOS;
         for (int run = 0; run < cast.runs; run++) {
             if (isActive(run)) {
-                carryOut(run, sites[run].core.tick(nowNanos));
+                sites[run].carryOut(sites[run].core.tick(nowNanos));
                 deliver();
             }
         }
@@ -223,7 +178,7 @@ final class SmallWorld {
     private void moveOn() {
         for (int run = 0; run < cast.runs; run++) {
             if (isActive(run)) {
-                reap(run);
+                sites[run].reap();
             }
         }
         gossip();
@@ -232,19 +187,6 @@ final class SmallWorld {
                 lead(run);
             }
         }
-    }
-
-    private void reap(int run) {
-        Site site = sites[run];
-        long unavailable = 0;
-        for (int other = 0; other < cast.runs; other++) {
-            boolean isHeard = isActive(other) && isOpen(run, other) && isOpen(other, run);
-            site.silentRounds[other] = isHeard ? 0 : Math.min(scenario.doubtRounds() + 1, site.silentRounds[other] + 1);
-            unavailable |= site.silentRounds[other] > scenario.doubtRounds() ? Bits.of(other) : 0;
-        }
-        site.cleared &= site.daemon.gossip().members();
-        site.daemon.reap(unavailable | site.cleared);
-        look(run);
     }
 
     private void gossip() {
@@ -260,10 +202,10 @@ final class SmallWorld {
     private void tell(int from, int to) {
         if (isOpen(from, to) && isActive(to)) {
             boolean isAnswered = sites[to].daemon.receive(from, sites[from].daemon.gossip());
-            look(to);
+            sites[to].look();
             if (isAnswered && isOpen(to, from) && Bits.has(sites[to].daemon.peers(), from)) {
                 sites[from].daemon.receive(to, sites[to].daemon.gossip());
-                look(from);
+                sites[from].look();
             }
         }
     }
@@ -279,30 +221,22 @@ final class SmallWorld {
             });
         }
         if (!daemon.isOver()) {
-            look(run);
+            sites[run].look();
         }
     }
 
-    /** Shows the core what has changed. */
-    private void look(int run) {
-        Site site = sites[run];
-        Gossip next = site.daemon.gossip();
-        if (next.looksLike(site.shown)) {
-            return;
-        }
-        long removed = site.shown.members() & ~next.members();
-        Bits.forEach(removed, other -> site.goneNanos[other] = nowNanos);
-        site.shown = next;
-        long doubted = next.unreachableFromAny(next.members());
-        SortedMap<NodeId, Status> statuses = new TreeMap<>();
-        Bits.forEach(
-                next.members(),
-                other -> statuses.put(cast.node(other), Bits.has(doubted, other) ? Status.UNREACHABLE : Status.ALIVE));
-        carryOut(run, site.core.look(nowNanos, ClusterViews.of(cast, next, statuses, Isolation.CONNECTED)));
-        deliver();
+    long nowNanos() {
+        return nowNanos;
     }
 
-    private void deliver() {
+    /** Sends {@code letter}, unless its link is cut. */
+    void post(Letter letter) {
+        if (isOpen(letter.from(), letter.to())) {
+            letters.add(letter);
+        }
+    }
+
+    void deliver() {
         for (Letter letter = letters.poll(); letter != null; letter = letters.poll()) {
             Site to = sites[letter.to()];
             if (to.isRunning && (to.isPaused || isDelayed(letter.from(), letter.to()))) {
@@ -311,97 +245,12 @@ final class SmallWorld {
                         && old.message().getClass() == newest.message().getClass());
                 to.waiting.add(letter);
             } else if (isActive(letter.to())) {
-                carryOut(letter.to(), to.core.receive(nowNanos, cast.node(letter.from()), letter.message()));
+                to.carryOut(to.core.receive(nowNanos, cast.node(letter.from()), letter.message()));
             }
-        }
-    }
-
-    private void carryOut(int run, List<Output> outputs) {
-        Shell shell = new Shell(run);
-        outputs.forEach(output -> output.handledBy(shell));
-    }
-
-    private final class Shell implements Output.Handler {
-        private final int run;
-
-        Shell(int run) {
-            this.run = run;
-        }
-
-        @Override
-        public void send(Output.Send output) {
-            int to = cast.run(output.to());
-            if (isOpen(run, to)) {
-                letters.add(new Letter(run, to, output.message()));
-            }
-        }
-
-        @Override
-        public void tryPort(Output.Try output) {
-            int other = cast.run(output.node());
-            boolean hasEnded = !sites[other].isRunning || sites[other].daemon.isOver();
-            boolean isAnswered = isOpen(run, other) && isOpen(other, run);
-            Port port = !isAnswered ? Port.SILENT : hasEnded ? Port.REFUSED : Port.OPEN;
-            carryOut(run, sites[run].core.tried(nowNanos, output.node(), port));
-        }
-
-        @Override
-        public void lease(Output.Lease output) {
-            // asked for when it matters
-        }
-
-        @Override
-        public void entitled(Output.Entitled output) {
-            // told to people only
-        }
-
-        @Override
-        public void lapsed(Output.Lapsed output) {
-            // told to people only
-        }
-
-        @Override
-        public void unfenced(Output.Unfenced output) {
-            sites[run].goneNanos[cast.run(output.node())] = output.untilNanos();
-        }
-
-        @Override
-        public void cleared(Output.Cleared output) {
-            sites[run].cleared |= Bits.of(cast.run(output.node()));
-            if (isEntitled(cast.run(output.node()))) {
-                throw new Violation(output.node() + " is cleared by " + run + " while it holds a lease");
-            }
-        }
-
-        @Override
-        public void down(Output.Down output) {
-            output.decision().victims().forEach(victim -> sites[run].daemon.down(cast.run(victim)));
-            look(run);
-        }
-
-        @Override
-        public void acquire(Output.Acquire output) {
-            throw new AssertionError("no strategy here needs " + output);
-        }
-
-        @Override
-        public void release(Output.Release output) {
-            throw new AssertionError("no strategy here needs " + output);
-        }
-
-        @Override
-        public void consult(Output.Consult output) {
-            throw new AssertionError("there is no store here");
-        }
-
-        @Override
-        public void write(Output.Write output) {
-            throw new AssertionError("there is no store here");
         }
     }
 
     // ---- what must hold
-    // ----------------------------------------------------------------------------------------------
 
     /** What one takes over from another, that one must not act for any more. */
     private void check() {
@@ -425,15 +274,15 @@ final class SmallWorld {
         }
     }
 
-    private boolean isEntitled(int run) {
+    boolean isEntitled(int run) {
         return isAlive(run) && sites[run].core.isEntitled(nowNanos);
     }
 
-    private boolean isAlive(int run) {
-        return sites[run].isRunning && !sites[run].daemon.isOver();
+    boolean isAlive(int run) {
+        return sites[run].isAlive();
     }
 
-    private boolean isActive(int run) {
+    boolean isActive(int run) {
         return isAlive(run) && !sites[run].isPaused;
     }
 
@@ -441,12 +290,11 @@ final class SmallWorld {
         return ((delayed >>> (from * cast.runs + to)) & 1) != 0;
     }
 
-    private boolean isOpen(int from, int to) {
+    boolean isOpen(int from, int to) {
         return (links >>> (from * cast.runs + to) & 1) != 0;
     }
 
     // ---- its state
-    // ---------------------------------------------------------------------------------------------------
 
     Digest.Value digest() {
         Digest digest = new Digest();
@@ -456,22 +304,7 @@ final class SmallWorld {
         digest.add(links + ((long) delayed << 32));
         digest.add(hasSpoken ? 1 : 0);
         for (Site site : sites) {
-            boolean isAlive = site.isRunning && !site.daemon.isOver();
-            digest.add((isAlive ? 1 : 0) + (site.isPaused ? 2 : 0) + (site.daemon.isMember() ? 4 : 0));
-            if (isAlive) {
-                snapshots.add(
-                        site.core, site.waiting.stream().map(Letter::message).toList());
-                digest.add(site.cleared);
-                site.daemon.digest(digest);
-                gossips.add(site.daemon.gossip());
-                gossips.add(site.shown);
-                for (int other = 0; other < cast.runs; other++) {
-                    digest.add(site.silentRounds[other]);
-                    long gone = site.goneNanos[other];
-                    digest.add(gone == Long.MAX_VALUE ? -1 : Math.max(gone - nowNanos, 0));
-                }
-                site.waiting.forEach(letter -> digest.add(letter.from()));
-            }
+            site.digest(digest, snapshots, gossips);
         }
         Gossip.digest(gossips, digest);
         return digest.value();
