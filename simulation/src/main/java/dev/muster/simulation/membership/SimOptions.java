@@ -7,26 +7,33 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 
-/**
- * What was asked for on the command line.
- *
- * @param subject {@code membership}, {@code formation} or {@code downing}
- * @param nodes how many nodes, 0 to let each seed draw
- * @param seeds how many seeds, at least 1
- * @param firstSeed the first of them
- * @param minutes of virtual time in which faults happen; 0 when nothing was said
- * @param plan the faults that were given instead of drawn ones
- * @param experiment what to find out, instead of random runs
- */
-record SimOptions(
-        String subject,
-        int nodes,
-        int seeds,
-        long firstSeed,
-        int minutes,
-        Optional<PlanFile> plan,
-        Optional<Experiment> experiment) {
+/** What was asked for on the command line. A number that was not given is 0, but the first seed is 1. */
+final class SimOptions {
+    static final String USAGE = """
+            usage: muster sim membership|formation [--nodes N] [--seeds N] [--seed FIRST] [--minutes M] [--plan FILE]
+                   muster sim downing [--seeds N] [--seed FIRST] [--experiment sick|explore|cluster]
+                   muster sim membership --experiment lifeguard|scale|oneway|churn|heal|formation [--seeds REPETITIONS] [--nodes N]
+            """;
+
+    @Parameters(arity = "0..1")
+    private String subject = "";
+
+    @Option(names = "--plan")
+    private Optional<PlanFile> plan = Optional.empty();
+
+    private int nodes;
+    private int seeds;
+    private long firstSeed = 1;
+    private int minutes;
+
+    @Option(names = "--experiment")
+    private Optional<String> experiment = Optional.empty();
+
     /**
      * A plan and where it stands.
      *
@@ -51,23 +58,30 @@ record SimOptions(
         }
     }
 
-    static final String USAGE = """
-            usage: muster sim membership|formation [--nodes N] [--seeds N] [--seed FIRST] [--minutes M] [--plan FILE]
-                   muster sim downing [--seeds N] [--seed FIRST] [--experiment sick|explore|cluster]
-                   muster sim membership --experiment lifeguard|scale|oneway|churn|heal|formation [--seeds REPETITIONS] [--nodes N]
-            """;
+    private SimOptions() {}
 
+    /**
+     * Reads the arguments; of an option that is given twice the last counts.
+     *
+     * @throws IllegalArgumentException if they are wrong; says how
+     */
     static SimOptions parse(String... args) {
-        if (args.length == 0 || !List.of("membership", "formation", "downing").contains(args[0])) {
+        SimOptions options = new SimOptions();
+        try {
+            new CommandLine(options)
+                    .registerConverter(PlanFile.class, PlanFile::read)
+                    .setOverwrittenOptionsAllowed(true)
+                    .setExpandAtFiles(false)
+                    .parseArgs(args);
+        } catch (ParameterException wrong) {
+            throw wrong.getCause() instanceof IllegalArgumentException ours
+                    ? ours
+                    : new IllegalArgumentException(wrong.getMessage(), wrong);
+        }
+        if (!List.of("membership", "formation", "downing").contains(options.subject)) {
             throw new IllegalArgumentException("say what to simulate: membership, formation or downing");
         }
-        SimOptions options = new SimOptions(args[0], 0, 0, 1, 0, Optional.empty(), Optional.empty());
-        for (int at = 1; at < args.length; at += 2) {
-            if (at + 1 == args.length) {
-                throw new IllegalArgumentException(args[at] + " needs a value");
-            }
-            options = options.with(args[at], args[at + 1]);
-        }
+        options.experiment.ifPresent(name -> Experiment.named(options.subject, name));
         if (options.subject.equals("downing") && !options.rest().isEmpty()) {
             throw new IllegalArgumentException(
                     "downing knows --seeds, --seed and --experiment only, not" + options.rest());
@@ -75,26 +89,47 @@ record SimOptions(
         return options;
     }
 
-    private SimOptions with(String option, String value) {
-        return switch (option) {
-            case "--nodes" ->
-                new SimOptions(subject, whole(option, value, 2, 10_000), seeds, firstSeed, minutes, plan, experiment);
-            case "--seeds" ->
-                new SimOptions(
-                        subject, nodes, whole(option, value, 1, 1_000_000), firstSeed, minutes, plan, experiment);
-            case "--seed" ->
-                new SimOptions(
-                        subject, nodes, seeds, whole(option, value, 0, Integer.MAX_VALUE), minutes, plan, experiment);
-            case "--minutes" ->
-                new SimOptions(subject, nodes, seeds, firstSeed, whole(option, value, 1, 10_000), plan, experiment);
-            case "--plan" ->
-                new SimOptions(
-                        subject, nodes, seeds, firstSeed, minutes, Optional.of(PlanFile.read(value)), experiment);
-            case "--experiment" ->
-                new SimOptions(
-                        subject, nodes, seeds, firstSeed, minutes, plan, Optional.of(Experiment.named(subject, value)));
-            default -> throw new IllegalArgumentException("there is no option " + option);
-        };
+    @Option(names = "--nodes")
+    void setNodes(String value) {
+        nodes = whole("--nodes", value, 2, 10_000);
+    }
+
+    @Option(names = "--seeds")
+    void setSeeds(String value) {
+        seeds = whole("--seeds", value, 1, 1_000_000);
+    }
+
+    @Option(names = "--seed")
+    void setFirstSeed(String value) {
+        firstSeed = whole("--seed", value, 0, Integer.MAX_VALUE);
+    }
+
+    @Option(names = "--minutes")
+    void setMinutes(String value) {
+        minutes = whole("--minutes", value, 1, 10_000);
+    }
+
+    String subject() {
+        return subject;
+    }
+
+    /** How many nodes; 0 lets each seed draw. */
+    int nodes() {
+        return nodes;
+    }
+
+    long firstSeed() {
+        return firstSeed;
+    }
+
+    /** Of virtual time in which faults happen. */
+    int minutes() {
+        return minutes;
+    }
+
+    /** What to find out, instead of random runs. */
+    Optional<Experiment> experiment() {
+        return experiment.map(name -> Experiment.named(subject, name));
     }
 
     /** How many seeds, or {@code usual} when nothing was said. */

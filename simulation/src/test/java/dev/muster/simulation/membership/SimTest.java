@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SimTest {
     @TempDir
@@ -67,6 +69,36 @@ class SimTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("[1s clock n1 -10800s 60s]: a simulation cannot do that, since it has no"
                         + " wall clocks that jump");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--seeds 1 | say what to simulate",
+                "sharding | say what to simulate",
+                "membership --nodes 1 | --nodes must be a whole number between 2 and 10000, was 1",
+                "membership --seeds 0 | --seeds must be a whole number between 1 and 1000000, was 0",
+                "membership --seed -1 | --seed must be a whole number between 0 and 2147483647, was -1",
+                "membership --minutes x | --minutes must be a whole number between 1 and 10000, was x",
+                "membership --plan @nowhere | --plan must be a file that can be read, was @nowhere",
+                "membership --seeds | --seeds",
+                "membership --sedes 1 | --sedes",
+                "downing --nodes 3 | downing knows --seeds, --seed and --experiment only, not --nodes 3"
+            })
+    void a_wrong_command_line_is_refused_with_what_is_wrong(String line, String why) {
+        assertThatThrownBy(() -> SimOptions.parse(line.split(" ", -1)))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(why);
+    }
+
+    @Test
+    void of_an_option_that_is_given_twice_the_last_counts() {
+        SimOptions options = SimOptions.parse("formation", "--seeds", "3", "--seeds", "4", "--minutes", "5");
+
+        assertThat(options.seedsOr(9)).isEqualTo(4);
+        assertThat(options.firstSeed()).isEqualTo(1);
+        assertThat(options.rest()).isEqualTo(" --minutes 5");
     }
 
     @Test
