@@ -1,6 +1,6 @@
 package dev.muster.testkit;
 
-import dev.muster.testkit.process.FullDisk;
+import dev.muster.testkit.limits.FullDisk;
 
 /** The disk to which all nodes of a cluster write their journal; a small one of its own. Thread safe. */
 public final class ClusterDisk {

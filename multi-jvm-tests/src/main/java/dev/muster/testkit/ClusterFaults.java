@@ -5,6 +5,7 @@ import dev.muster.faults.Direction;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.FaultyNetwork;
+import dev.muster.testkit.network.DeclaredFaults;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

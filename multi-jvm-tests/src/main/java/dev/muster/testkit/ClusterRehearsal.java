@@ -1,6 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.runtime.Node;
+import dev.muster.testkit.network.Ports;
 import dev.muster.testkit.process.Rehearsal;
 import dev.muster.testkit.process.TargetStart;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.NetworkMode;
+import dev.muster.testkit.network.DeclaredFaults;
+import dev.muster.testkit.network.NetworkChoice;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.ExtensionContext;

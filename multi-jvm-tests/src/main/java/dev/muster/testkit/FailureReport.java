@@ -2,6 +2,7 @@ package dev.muster.testkit;
 
 import dev.muster.faults.FaultyNetwork;
 import dev.muster.testkit.history.History;
+import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.process.LogTail;
 import java.io.PrintStream;
 import java.nio.file.Files;

@@ -5,6 +5,8 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.Links;
 import dev.muster.faults.NetworkMode;
+import dev.muster.testkit.network.DeclaredFaults;
+import dev.muster.testkit.network.NetworkChoice;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import dev.muster.faults.Attachment;
 import dev.muster.faults.FaultKind;
 import dev.muster.runtime.Node;
+import dev.muster.testkit.network.Places;
 import dev.muster.testkit.process.Conductor;
 import dev.muster.testkit.process.Equipment;
 import dev.muster.testkit.process.JvmProcess;

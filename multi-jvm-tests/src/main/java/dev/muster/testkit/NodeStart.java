@@ -5,7 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import dev.muster.sharding.Entity;
-import dev.muster.testkit.process.Pushed;
+import dev.muster.testkit.control.Pushed;
 import dev.muster.testkit.process.TargetStart;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package dev.muster.testkit;
 
-import dev.muster.testkit.process.Pushed;
-import dev.muster.testkit.process.RefusedCallException;
+import dev.muster.testkit.control.Pushed;
+import dev.muster.testkit.control.RefusedCallException;
 import java.io.Serializable;
 
 /**

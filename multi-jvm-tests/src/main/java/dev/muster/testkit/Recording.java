@@ -1,9 +1,9 @@
 package dev.muster.testkit;
 
+import dev.muster.testkit.control.PushedEvent;
 import dev.muster.testkit.history.Event;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.process.Launch;
-import dev.muster.testkit.process.PushedEvent;
 
 /** All that is written down of one test while it runs. Thread safe. */
 final class Recording {

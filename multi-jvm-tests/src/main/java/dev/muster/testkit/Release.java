@@ -5,7 +5,7 @@ import dev.muster.membership.Membership;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
-import dev.muster.testkit.process.Overlay;
+import dev.muster.testkit.classpath.Overlay;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -3,6 +3,8 @@ package dev.muster.testkit;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.NetworkMode;
+import dev.muster.testkit.network.DeclaredFaults;
+import dev.muster.testkit.network.NetworkChoice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;

@@ -1,6 +1,6 @@
 package dev.muster.testkit;
 
-import dev.muster.testkit.process.Stall;
+import dev.muster.testkit.stall.Stall;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;

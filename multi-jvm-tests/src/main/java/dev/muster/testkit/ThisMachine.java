@@ -7,6 +7,8 @@ import dev.muster.faults.nftables.NftablesNetwork;
 import dev.muster.faults.proxy.ProxyNetwork;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.filter.FilterNetwork;
+import dev.muster.testkit.network.NetworkChoice;
+import dev.muster.testkit.network.Ports;
 import dev.muster.testkit.process.RemoteAction;
 import java.io.IOException;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.muster.testkit;
 
-import dev.muster.testkit.process.StallWatch;
+import dev.muster.testkit.stall.StallWatch;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

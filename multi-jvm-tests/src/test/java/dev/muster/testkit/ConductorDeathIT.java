@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.faults.FaultKind;
+import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.process.Conductor;
 import dev.muster.testkit.process.JvmProcess;
 import dev.muster.testkit.process.Launch;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.Slowness;
+import dev.muster.testkit.network.DeclaredFaults;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

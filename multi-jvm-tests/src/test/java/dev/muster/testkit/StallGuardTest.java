@@ -3,7 +3,7 @@ package dev.muster.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.testkit.process.Stall;
+import dev.muster.testkit.stall.Stall;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

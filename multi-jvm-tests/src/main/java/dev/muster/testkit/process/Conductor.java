@@ -1,5 +1,8 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Serialized;
+import dev.muster.testkit.limits.Leftovers;
+import dev.muster.testkit.stall.StallWatch;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -34,8 +37,6 @@ public final class Conductor implements AutoCloseable {
             new Semaphore(Math.max(LEAST_STARTS, Runtime.getRuntime().availableProcessors()), true);
     /** The kernel's limit is 108 bytes on Linux and 104 on macOS, with a terminating zero. */
     private static final int MAX_SOCKET_PATH = 100;
-    /** Where sockets go when the usual folder for temporary files has too long a name. */
-    static final Path SHORT_TEMPORARY = Path.of("/tmp");
 
     private static final String CLOCK_ENDING = ".clock";
 
@@ -75,7 +76,7 @@ public final class Conductor implements AutoCloseable {
         Path directory = Files.createTempDirectory(name);
         if (directory.toString().length() > MAX_SOCKET_PATH / 2) {
             Files.delete(directory);
-            directory = Files.createTempDirectory(SHORT_TEMPORARY, name);
+            directory = Files.createTempDirectory(Leftovers.SHORT_TEMPORARY, name);
         }
         return new Conductor(directory, startup);
     }

@@ -1,6 +1,8 @@
 package dev.muster.testkit.process;
 
 import dev.muster.faults.machine.LastWill;
+import dev.muster.testkit.control.FrameChannel;
+import dev.muster.testkit.stall.StallWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;

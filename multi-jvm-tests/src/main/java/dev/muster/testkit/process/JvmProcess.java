@@ -1,5 +1,11 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Frame;
+import dev.muster.testkit.control.FrameChannel;
+import dev.muster.testkit.control.RefusedCallException;
+import dev.muster.testkit.control.Serialized;
+import dev.muster.testkit.limits.CpuLimit;
+import dev.muster.testkit.stall.StallWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -328,7 +334,7 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /** The signal alone; {@link #kill} still has to follow. */
-    void signalKill() {
+    public void signalKill() {
         Fork.kill(process);
     }
 

@@ -1,5 +1,7 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.classpath.Overlay;
+import dev.muster.testkit.control.EventListener;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.EnumSet;

@@ -1,5 +1,13 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Delivery;
+import dev.muster.testkit.control.Frame;
+import dev.muster.testkit.control.FrameChannel;
+import dev.muster.testkit.control.NodeOutput;
+import dev.muster.testkit.control.Pushed;
+import dev.muster.testkit.control.Serialized;
+import dev.muster.testkit.stall.Stalled;
+import dev.muster.testkit.stall.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Frame;
+import dev.muster.testkit.control.FrameChannel;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;

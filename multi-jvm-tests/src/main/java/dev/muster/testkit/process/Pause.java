@@ -1,6 +1,7 @@
 package dev.muster.testkit.process;
 
 import dev.muster.faults.machine.LastWill;
+import dev.muster.testkit.limits.Command;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;

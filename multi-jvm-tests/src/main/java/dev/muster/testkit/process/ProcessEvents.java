@@ -1,5 +1,13 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Delivery;
+import dev.muster.testkit.control.Dropped;
+import dev.muster.testkit.control.EventListener;
+import dev.muster.testkit.control.Frame;
+import dev.muster.testkit.control.PushedEvent;
+import dev.muster.testkit.control.Serialized;
+import dev.muster.testkit.stall.Stalled;
+import dev.muster.testkit.stall.Ticker;
 import java.io.IOException;
 import java.io.Serializable;
 

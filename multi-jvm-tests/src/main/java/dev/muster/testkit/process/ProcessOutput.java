@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Delivery;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

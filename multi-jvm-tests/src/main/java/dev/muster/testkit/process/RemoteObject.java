@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Serialized;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,5 +1,7 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.classpath.ClassPath;
+import dev.muster.testkit.classpath.Hash;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

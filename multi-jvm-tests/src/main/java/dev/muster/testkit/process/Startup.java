@@ -1,5 +1,9 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.classpath.CacheFolder;
+import dev.muster.testkit.classpath.ClassFiles;
+import dev.muster.testkit.classpath.ClassPath;
+import dev.muster.testkit.classpath.Overlay;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,6 +3,9 @@ package dev.muster.testkit.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.testkit.classpath.ClassFiles;
+import dev.muster.testkit.classpath.FolderJar;
+import dev.muster.testkit.classpath.Overlay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,7 +90,7 @@ class OverlayTest {
     void what_is_replaced_is_left_out_but_never_the_kit() throws IOException {
         String replaced = ClassFiles.nameOf(Tally.class);
         Path library = jar("library", replaced, "New.class");
-        Path kit = jar("kit", replaced, ClassFiles.nameOf(NodeProcess.class));
+        Path kit = jar("kit", replaced, ClassFiles.nameOf(Overlay.class));
         Path former = jar("former", replaced);
 
         Startup startup = new Startup(List.of(library), List.of(kit), FLAGS)

@@ -2,6 +2,8 @@ package dev.muster.testkit.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.testkit.control.Delivery;
+import dev.muster.testkit.control.NodeOutput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;

@@ -2,6 +2,9 @@ package dev.muster.testkit.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.testkit.classpath.CacheFolder;
+import dev.muster.testkit.classpath.ClassPath;
+import dev.muster.testkit.classpath.FolderJar;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package dev.muster.testkit.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.testkit.control.RefusedCallException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,9 @@ package dev.muster.testkit.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.testkit.control.PushedEvent;
+import dev.muster.testkit.stall.Stall;
+import dev.muster.testkit.stall.Stalled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

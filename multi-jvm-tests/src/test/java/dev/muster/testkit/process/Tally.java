@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import dev.muster.testkit.control.Pushed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -8,10 +9,10 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A target that counts, for tests that need a process and not a cluster. */
-final class Tally implements AutoCloseable {
+public final class Tally implements AutoCloseable {
     private final AtomicLong total = new AtomicLong();
 
-    long add(long amount) {
+    public long add(long amount) {
         return total.addAndGet(amount);
     }
 
@@ -24,7 +25,7 @@ final class Tally implements AutoCloseable {
     }
 
     /** Keeps a processor busy until this thread has had {@code nanos} of its time. */
-    static long work(long nanos) {
+    public static long work(long nanos) {
         long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
         long used = 0;
         while (used < nanos) {
@@ -34,7 +35,7 @@ final class Tally implements AutoCloseable {
     }
 
     /** Adds one and pushes the total. */
-    long addAndPush() {
+    public long addAndPush() {
         long sum = add(1);
         Pushed.event(sum);
         return sum;

@@ -1,0 +1,85 @@
+package dev.muster.testkit.classpath;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.JavaCompiler;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.ToolProvider;
+
+/** Folders of Java sources, with resources among them. A source may lie anywhere in its folder, whatever its package. */
+record Sources(List<Path> folders) {
+    /**
+     * A jar of their classes and resources.
+     *
+     * @param others what the sources find before the test's class path
+     */
+    Path compile(List<Path> others, Path cache) throws IOException {
+        Path classes = Files.createTempDirectory(cache, "sources-");
+        try {
+            List<Path> sources = new ArrayList<>();
+            for (Path folder : folders) {
+                for (Path file : contentOf(folder)) {
+                    if (file.toString().endsWith(".java")) {
+                        sources.add(file);
+                    } else if (Files.isRegularFile(file)) {
+                        Path copy = classes.resolve(folder.relativize(file).toString());
+                        Files.createDirectories(copy.getParent());
+                        Files.copy(file, copy);
+                    }
+                }
+            }
+            compile(sources, others, classes);
+            return FolderJar.of(classes, cache).orElseThrow();
+        } finally {
+            delete(classes);
+        }
+    }
+
+    private static void compile(List<Path> sources, List<Path> others, Path classes) throws IOException {
+        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+        if (compiler == null) {
+            throw new IllegalStateException(
+                    "sources can be compiled by a JDK only, and this is a JRE: " + System.getProperty("java.home"));
+        }
+        String classPath = Stream.concat(others.stream().map(Path::toString), Stream.of(ClassPath.textOfThisJvm()))
+                .collect(Collectors.joining(File.pathSeparator));
+        List<String> options = List.of(
+                "-classpath",
+                classPath,
+                "-d",
+                classes.toString(),
+                "-proc:none",
+                "-implicit:none",
+                "-nowarn",
+                "-parameters");
+        StringWriter messages = new StringWriter();
+        try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
+            boolean isCompiled = compiler.getTask(
+                            messages, files, null, options, null, files.getJavaFileObjectsFromPaths(sources))
+                    .call();
+            if (!isCompiled) {
+                throw new IllegalArgumentException("sources must compile against the test's class path:\n" + messages);
+            }
+        }
+    }
+
+    private static List<Path> contentOf(Path folder) throws IOException {
+        try (Stream<Path> walk = Files.walk(folder)) {
+            return walk.sorted(Comparator.reverseOrder()).toList();
+        }
+    }
+
+    private static void delete(Path folder) throws IOException {
+        for (Path path : contentOf(folder)) {
+            Files.delete(path);
+        }
+    }
+}
