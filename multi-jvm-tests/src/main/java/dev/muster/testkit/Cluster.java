@@ -7,7 +7,6 @@ import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.limits.FullDisk;
 import dev.muster.testkit.network.Places;
-import dev.muster.testkit.process.Debugging;
 import dev.muster.testkit.process.JvmProcess;
 import dev.muster.testkit.process.RemoteCall;
 import java.nio.file.Path;
@@ -47,6 +46,7 @@ public final class Cluster implements AutoCloseable {
     private final NodeFaults nodeFaults;
     private final @Nullable Network network;
     private final @Nullable ClusterDisk disk;
+    private final Situation situation;
     private final Waiting waiting;
     private final List<ClusterNode> nodes = new CopyOnWriteArrayList<>();
 
@@ -62,7 +62,8 @@ public final class Cluster implements AutoCloseable {
         this.network = links == null ? null : new Network(links, faults);
         FullDisk full = parts.disk();
         this.disk = full == null ? null : new ClusterDisk(full, recording);
-        this.waiting = new Waiting(recording.events(), new Surroundings());
+        this.situation = new Situation(nodes, parts, faults);
+        this.waiting = new Waiting(recording.events(), situation);
     }
 
     /** Starts the first nodes; on failure the cluster is to be closed. */
@@ -77,7 +78,7 @@ public final class Cluster implements AutoCloseable {
                 settings.names().forEach(places::of);
                 List<JvmProcess<Node>> booted = AtOnce.all(settings.names(), launcher::boot);
                 nodes.addAll(AtOnce.all(booted, process -> {
-                    launcher.begin(process, addressesOfFirst());
+                    launcher.begin(process);
                     return nodeOf(process.name(), process);
                 }));
             }
@@ -112,25 +113,7 @@ public final class Cluster implements AutoCloseable {
     <R> R launch(String name, Function<JvmProcess<Node>, R> owner) {
         places.of(name);
         faults.spread();
-        if (settings.formation() == Formation.TOGETHER) {
-            // It may wait for others that start at the same time: it must not keep their turn to start from them.
-            JvmProcess<Node> process = launcher.boot(name);
-            launcher.begin(process, addressesOfFirst());
-            return owner.apply(process);
-        }
-        List<String> seeds;
-        synchronized (launcher) {
-            seeds = members().map(ClusterNode::address).toList();
-            if (seeds.isEmpty()) {
-                // It forms the cluster. Whoever starts meanwhile waits here, or would form another.
-                return owner.apply(launcher.launch(name, List.of(places.of(name).address())));
-            }
-        }
-        return owner.apply(launcher.launch(name, seeds));
-    }
-
-    private List<String> addressesOfFirst() {
-        return settings.names().stream().map(each -> places.of(each).address()).toList();
+        return launcher.join(name, () -> members().map(ClusterNode::address).toList(), owner);
     }
 
     /** All nodes in the order of their first start, running or not. */
@@ -201,7 +184,7 @@ public final class Cluster implements AutoCloseable {
      * downed node, all of them at the same time. Does so again if more of them end meanwhile, as by a decision that was
      * under way. Returns once all nodes are up and see each other.
      *
-     * @throws AssertionError if they are not all up after four tries of 25 s each
+     * @throws AssertionError if they are not all up after eight tries of 25 s each
      */
     public void recover() {
         faults.inForce().forEach(FaultInForce::heal);
@@ -220,18 +203,12 @@ public final class Cluster implements AutoCloseable {
     /** As {@link #awaitAllUp()}, with its own deadline. */
     public void awaitAllUp(Duration within) {
         List<String> expected = View.linesOf(living());
-        await("every running node sees " + expected, within, () -> see(awake(), living()));
+        await("every running node sees " + expected, within, () -> View.seeExactly(awake(), living()));
     }
 
     /** Waits until each of {@code these} sees exactly these, all of them up and reachable. */
     public void awaitUp(Collection<ClusterNode> these, Duration within) {
-        await("each of " + these + " sees " + View.linesOf(these), within, () -> see(these, these));
-    }
-
-    private static boolean see(Collection<ClusterNode> observers, Collection<ClusterNode> members) {
-        return observers.stream()
-                .allMatch(node ->
-                        node.view().filter(view -> view.isExactly(members)).isPresent());
+        await("each of " + these + " sees " + View.linesOf(these), within, () -> View.seeExactly(these, these));
     }
 
     /**
@@ -377,48 +354,12 @@ public final class Cluster implements AutoCloseable {
 
     /** What every node says the members are, one line per node. */
     public String beliefs() {
-        return Beliefs.of(nodes);
+        return situation.beliefs();
     }
 
-    /** For messages: what every node believes, what is broken, and how the machine does. */
-    private String situation() {
-        String stalls = parts.worstStall()
-                .map(stall -> "\nthe longest stall of this machine: " + stall)
-                .orElse("");
-        return beliefs() + "\n" + faults.describe() + stalls;
-    }
-
-    /**
-     * Makes sure that no node has ended but by this test.
-     *
-     * @throws AssertionError that says how one did
-     */
+    /** Throws an {@link AssertionError} that says how a node has ended, if one has but by this test. */
     void requireNoneLost() {
-        nodes.stream().flatMap(node -> node.loss().stream()).findFirst().ifPresent(loss -> {
-            throw new AssertionError(loss);
-        });
-    }
-
-    private final class Surroundings implements Waiting.Surroundings {
-        @Override
-        public Duration stalledSince(long nanos) {
-            return parts.conductor().stalls().stretch(nanos);
-        }
-
-        @Override
-        public boolean isDebugged() {
-            return Debugging.isOn();
-        }
-
-        @Override
-        public void requireHope() {
-            requireNoneLost();
-        }
-
-        @Override
-        public String situation() {
-            return Cluster.this.situation();
-        }
+        situation.requireHope();
     }
 
     Recording recording() {

@@ -1,9 +1,9 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.FaultyNetwork;
+import dev.muster.harness.LogTail;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.network.NetworkChoice;
-import dev.muster.testkit.process.LogTail;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ final class FailureReport {
                 node.name() + ".threads.txt",
                 () -> node.isPaused()
                         ? node + ": its threads stand still and cannot be asked\n"
-                        : node.threadDump(Beliefs.TIMEOUT));
+                        : node.threadDump(Situation.TIMEOUT));
     }
 
     private void keep(String name, Callable<String> content) {

@@ -19,6 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Starts the JVMs of nodes, each at its place, and listens to them. Thread safe. */
 final class NodeLauncher {
@@ -52,8 +54,27 @@ final class NodeLauncher {
         return releases.getOrDefault(name, settings.release());
     }
 
+    /** Starts a node that joins {@code members}, which are addresses, or forms the cluster; hands its JVM over once it is up. */
+    <R> R join(String name, Supplier<List<String>> members, Function<JvmProcess<Node>, R> owner) {
+        if (settings.formation() == Formation.TOGETHER) {
+            // It may wait for others that start at the same time: it must not keep their turn to start from them.
+            JvmProcess<Node> process = boot(name);
+            begin(process);
+            return owner.apply(process);
+        }
+        List<String> seeds;
+        synchronized (this) {
+            seeds = members.get();
+            if (seeds.isEmpty()) {
+                // It forms the cluster. Whoever starts meanwhile waits here, or would form another.
+                return owner.apply(launch(name, List.of(places.of(name).address())));
+            }
+        }
+        return owner.apply(launch(name, seeds));
+    }
+
     /** Forks a JVM and starts the node in it; returns once it is up. */
-    JvmProcess<Node> launch(String name, List<String> seeds) {
+    private JvmProcess<Node> launch(String name, List<String> seeds) {
         recording.action("start " + name + " of " + releaseOf(name));
         try {
             JvmProcess<Node> process = conductor.launch(fork(name), startOf(name, seeds));
@@ -77,8 +98,10 @@ final class NodeLauncher {
         }
     }
 
-    /** Starts the node in a JVM that waits; returns once it is up. */
-    void begin(JvmProcess<Node> process, List<String> seeds) {
+    /** Starts the node in a JVM that waits, with the first nodes as seeds; returns once it is up. */
+    void begin(JvmProcess<Node> process) {
+        List<String> seeds =
+                settings.names().stream().map(each -> places.of(each).address()).toList();
         recording.action("start " + process.name() + " of " + releaseOf(process.name()));
         try {
             process.start(startOf(process.name(), seeds));

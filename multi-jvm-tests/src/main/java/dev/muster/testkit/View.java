@@ -65,6 +65,13 @@ public record View(List<Seen> members) implements Serializable {
         return nodes.stream().map(node -> node.address() + " UP").sorted().toList();
     }
 
+    /** Whether the view of each observer {@link #isExactly is exactly} these members. */
+    static boolean seeExactly(Collection<ClusterNode> observers, Collection<ClusterNode> members) {
+        return observers.stream()
+                .allMatch(node ->
+                        node.view().filter(view -> view.isExactly(members)).isPresent());
+    }
+
     @Override
     public String toString() {
         return lines().toString();
