@@ -27,6 +27,7 @@
   <modules>
     <module>runtime/bom</module>
     <module>faults</module>
+    <module>harness</module>
     <module>membership</module>
     <module>simulation</module>
     <module>sharding</module>
@@ -186,6 +187,11 @@
         <groupId>dev.muster</groupId>
         <artifactId>muster-faults</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-harness</artifactId>
+        <version>${revision}</version>
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>

@@ -35,6 +35,10 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-faults</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-harness</artifactId>
+    </dependency>
     <!-- For ApiTest, as is the starter. -->
     <dependency>
       <groupId>dev.muster</groupId>

@@ -1,12 +1,12 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.FaultKind;
+import dev.muster.harness.LogTail;
 import dev.muster.membership.Member;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.control.RefusedCallException;
 import dev.muster.testkit.process.CallTimeoutException;
 import dev.muster.testkit.process.JvmProcess;
-import dev.muster.testkit.process.LogTail;
 import dev.muster.testkit.process.ProcessGoneException;
 import dev.muster.testkit.process.ProcessPausedException;
 import dev.muster.testkit.process.RemoteAction;

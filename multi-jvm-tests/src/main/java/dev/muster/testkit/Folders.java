@@ -1,11 +1,9 @@
 package dev.muster.testkit;
 
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
 
 /** The folders that hold a test's logs and data. */
 final class Folders {
@@ -32,15 +30,7 @@ final class Folders {
 
     /** Empties the folder, so that nothing of an earlier run is read. */
     static void renew(Path folder) throws IOException {
-        if (Files.exists(folder)) {
-            List<Path> content;
-            try (Stream<Path> walk = Files.walk(folder)) {
-                content = walk.sorted(Comparator.reverseOrder()).toList();
-            }
-            for (Path path : content) {
-                Files.delete(path);
-            }
-        }
+        WorkFolder.delete(folder);
         Files.createDirectories(folder.resolve("data"));
     }
 }

@@ -95,6 +95,17 @@ public record Program(Path path) {
         }
     }
 
+    /** Runs a command to its end. Empty if it succeeded, otherwise what it said; also if there is no such command, or it took too long. */
+    public static Optional<String> failure(String... command) {
+        try {
+            Answer answer = run(List.of(command), "");
+            String said = answer.text().isBlank() ? "exit code " + answer.exitCode() : answer.text();
+            return answer.isOk() ? Optional.empty() : Optional.of(said.strip());
+        } catch (IOException notRun) {
+            return Optional.of(String.valueOf(notRun.getMessage()));
+        }
+    }
+
     private static Answer answer(List<String> command, Process process, CompletableFuture<String> text)
             throws IOException {
         boolean isInterrupted = false;

@@ -3,7 +3,8 @@ package dev.muster.testkit.control;
 import java.io.IOException;
 
 /** One message on the control socket: what it is, a number (mostly the call it belongs to), and serialized content. */
-public final class Frame {
+@SuppressWarnings("ArrayRecordComponent") // not copied: a frame is written or read once, by one owner
+public record Frame(Kind kind, long call, byte[] content) {
     public enum Kind {
         START(1),
         CALL(2),
@@ -37,26 +38,8 @@ public final class Frame {
         }
     }
 
-    private final Kind kind;
-    private final long call;
-    private final byte[] content;
-
-    public Frame(Kind kind, long call, byte[] content) {
-        this.kind = kind;
-        this.call = call;
-        this.content = content;
-    }
-
-    public Kind kind() {
-        return kind;
-    }
-
-    public long call() {
-        return call;
-    }
-
-    /** Not copied: a frame is written or read once, by one owner. */
-    public byte[] content() {
-        return content;
+    /** The event that stands for so many that were dropped. */
+    public static Frame gap(long dropped) {
+        return new Frame(Kind.EVENT, System.nanoTime(), Serialized.bytesOf(new Dropped(dropped), "a gap"));
     }
 }

@@ -41,12 +41,8 @@ public final class Pushed {
 
     /** Where the events of this JVM go from now on. */
     public static Delivery<Frame> over(FrameChannel channel) {
-        Delivery<Frame> way = new Delivery<>("events", frame -> frame.content().length, Pushed::gap, channel::write);
+        Delivery<Frame> way = new Delivery<>("events", frame -> frame.content().length, Frame::gap, channel::write);
         WAY.set(way.start());
         return way;
-    }
-
-    private static Frame gap(long dropped) {
-        return new Frame(Frame.Kind.EVENT, System.nanoTime(), Serialized.bytesOf(new Dropped(dropped), "a gap"));
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.testkit.limits;
 
 import dev.muster.faults.machine.LastWill;
+import dev.muster.faults.machine.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -62,7 +63,7 @@ public final class FullDisk implements AutoCloseable {
         String name = NAME + ProcessHandle.current().pid() + "_" + NUMBERS.incrementAndGet();
         LastWill will = LastWill.of("umount -l \"$1\"", real.toString());
         Optional<String> failure =
-                Command.failure("mount", "-t", "tmpfs", "-o", "size=" + bytes, name, real.toString());
+                Program.failure("mount", "-t", "tmpfs", "-o", "size=" + bytes, name, real.toString());
         if (failure.isPresent()) {
             will.close();
             Assumptions.abort("a full disk needs a file system of its own, which this user may not mount here: "
@@ -133,7 +134,7 @@ public final class FullDisk implements AutoCloseable {
             return;
         }
         isClosed = true;
-        Command.failure("umount", "-l", folder.toString()).ifPresent(said -> {
+        Program.failure("umount", "-l", folder.toString()).ifPresent(said -> {
             throw new IllegalStateException("cannot unmount " + folder + ": " + said);
         });
         will.close();

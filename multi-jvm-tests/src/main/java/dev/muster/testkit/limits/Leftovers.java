@@ -1,5 +1,6 @@
 package dev.muster.testkit.limits;
 
+import dev.muster.faults.machine.Program;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -45,7 +46,7 @@ public final class Leftovers {
             for (String line : Files.readAllLines(mounts)) {
                 Matcher mount = MOUNT.matcher(line);
                 if (mount.matches() && isDead(mount.group(1))) {
-                    Command.failure("umount", "-l", mount.group(2).replace("\\040", " "));
+                    Program.failure("umount", "-l", mount.group(2).replace("\\040", " "));
                 }
             }
         } catch (IOException noSuchList) {

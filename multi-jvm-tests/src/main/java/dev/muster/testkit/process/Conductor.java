@@ -1,17 +1,17 @@
 package dev.muster.testkit.process;
 
+import dev.muster.harness.Jvm;
+import dev.muster.harness.WorkFolder;
 import dev.muster.testkit.control.Serialized;
 import dev.muster.testkit.limits.Leftovers;
 import dev.muster.testkit.stall.StallWatch;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,7 +48,7 @@ public final class Conductor implements AutoCloseable {
     /** Held for reading by each fork, which uses the directory, and for writing by the end of this. */
     private final ReentrantReadWriteLock forks = new ReentrantReadWriteLock();
     /** Processes that have not connected yet. */
-    private final Set<Process> connecting = ConcurrentHashMap.newKeySet();
+    private final Set<Jvm> connecting = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;
 
@@ -164,11 +164,11 @@ public final class Conductor implements AutoCloseable {
     }
 
     /** Told of a process that has just been forked: {@link #close} must be able to end it before it connects. */
-    private void connecting(Process process) {
+    private void connecting(Jvm process) {
         connecting.add(process);
-        CompletableFuture<Void> unused = process.onExit().thenRun(() -> connecting.remove(process));
+        process.whenEnded(() -> connecting.remove(process));
         if (closed) {
-            Fork.kill(process);
+            process.signalKill();
         }
     }
 
@@ -190,7 +190,7 @@ public final class Conductor implements AutoCloseable {
             return;
         }
         closed = true;
-        connecting.forEach(Fork::kill);
+        connecting.forEach(Jvm::signalKill);
         processes.forEach(JvmProcess::signalKill);
         forks.writeLock().lock();
         try {
@@ -198,7 +198,7 @@ public final class Conductor implements AutoCloseable {
         } finally {
             forks.writeLock().unlock();
             stalls.close();
-            deleteDirectory();
+            WorkFolder.delete(directory);
         }
     }
 
@@ -217,14 +217,5 @@ public final class Conductor implements AutoCloseable {
             failures.forEach(first::addSuppressed);
             throw first;
         }
-    }
-
-    private void deleteDirectory() throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-            for (Path file : files) {
-                Files.deleteIfExists(file);
-            }
-        }
-        Files.delete(directory);
     }
 }

@@ -1,13 +1,15 @@
 package dev.muster.testkit.process;
 
-import dev.muster.faults.machine.LastWill;
+import dev.muster.harness.Jvm;
+import dev.muster.harness.LogTail;
+import dev.muster.harness.Output;
+import dev.muster.testkit.control.Delivery;
 import dev.muster.testkit.control.FrameChannel;
 import dev.muster.testkit.stall.StallWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
@@ -44,67 +46,57 @@ final class Fork {
      * @param forked told of the process before it has connected
      * @throws StartException if it ended before it connected, or took too long; it has been killed then
      */
-    <T extends AutoCloseable> JvmProcess<T> connect(Consumer<Process> forked) throws IOException {
+    <T extends AutoCloseable> JvmProcess<T> connect(Consumer<Jvm> forked) throws IOException {
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(UnixDomainSocketAddress.of(socket));
-            Process process = begin();
-            forked.accept(process);
-            ProcessOutput output = outputOf(process);
-            return new JvmProcess<>(launch, process, output, accept(server, process, output), stalls);
+            Jvm jvm = begin();
+            forked.accept(jvm);
+            return new JvmProcess<>(launch, jvm, accept(server, jvm), stalls);
         } finally {
             Files.deleteIfExists(socket);
         }
     }
 
-    private Process begin() throws IOException {
+    private Jvm begin() throws IOException {
         boolean isDebugged = Debugging.isOn(launch.name());
         int port = isDebugged ? Debugging.port() : 0;
-        Process process = start(isDebugged ? List.of(Debugging.flag(port)) : List.of());
+        Jvm jvm = Jvm.start(launch.name(), command(isDebugged ? List.of(Debugging.flag(port)) : List.of()), output());
         if (isDebugged) {
-            System.err.println(Debugging.invitation(launch, process.pid(), port));
-            endWithThisJvm(process);
+            System.err.println(Debugging.invitation(launch, jvm.process().pid(), port));
+            jvm.killWithThisJvm(); // a process that a debugger holds does not see that its control socket closes
         }
-        return process;
+        return jvm;
     }
 
-    /** A process that a debugger holds does not see that its control socket closes. */
-    private static void endWithThisJvm(Process process) throws IOException {
-        try {
-            LastWill will = LastWill.of("kill -KILL \"$1\"", Long.toString(process.pid()));
-            CompletableFuture<Void> unused = process.onExit().thenRun(will::close);
-        } catch (IOException noShell) {
-            kill(process);
-            throw noShell;
-        }
-    }
-
-    /** Ends a process at once. What it has written can still be read, while {@link Process#destroyForcibly} closes its output. */
-    static void kill(Process process) {
-        process.toHandle().destroyForcibly();
-    }
-
-    private Process start(List<String> moreFlags) throws IOException {
-        List<String> flags = new ArrayList<>(launch.flags());
+    private ProcessBuilder command(List<String> moreFlags) {
+        List<String> flags = new ArrayList<>(JvmFlags.of(launch, startup));
         flags.addAll(moreFlags);
-        ProcessBuilder builder = new ProcessBuilder(JvmFlags.commandLine(launch.withFlags(flags), startup, socket))
-                .redirectErrorStream(true);
-        Debugging.keepFromChild(builder.environment());
-        builder.environment().putAll(launch.placement().environment());
-        return builder.start();
+        ProcessBuilder command =
+                Jvm.command(flags, startup.classPath(), NodeProcess.class.getName(), List.of(socket.toString()));
+        command.command().addAll(0, launch.placement().commandPrefix());
+        Debugging.keepFromChild(command.environment());
+        command.environment().putAll(launch.placement().environment());
+        return command.redirectErrorStream(true);
     }
 
-    private ProcessOutput outputOf(Process process) throws IOException {
-        try {
-            return ProcessOutput.begin(launch.name(), process.getInputStream(), launch.log(), launch.output());
-        } catch (IOException noLog) {
-            kill(process);
-            throw noLog;
-        }
+    /** Each line is stamped as it comes, and waits for the listener in a queue, so that the log does not. */
+    private Output output() throws IOException {
+        record Line(long nanos, String text) {}
+        Delivery<Line> lines = new Delivery<>(
+                "output of " + launch.name(),
+                line -> line.text().length() + Long.BYTES,
+                dropped -> new Line(System.nanoTime(), "(" + dropped + " lines left out, see the log)"),
+                line -> launch.output().line(launch.name(), line.nanos(), line.text()));
+        Output output =
+                Output.logged(launch.log(), text -> lines.offer(new Line(System.nanoTime(), text)), lines::close);
+        lines.start();
+        return output;
     }
 
     /** Waits for the process to connect; the listening socket is closed under it when that can no longer happen. */
-    private FrameChannel accept(ServerSocketChannel server, Process process, ProcessOutput output) throws IOException {
-        CompletableFuture<Void> giveUp = process.onExit()
+    private FrameChannel accept(ServerSocketChannel server, Jvm jvm) throws IOException {
+        CompletableFuture<Void> giveUp = jvm.process()
+                .onExit()
                 .orTimeout(Debugging.patience(Conductor.START_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS)
                 .handle((ended, timeout) -> {
                     closeQuietly(server);
@@ -112,26 +104,14 @@ final class Fork {
                 });
         try {
             return new FrameChannel(server.accept());
-        } catch (AsynchronousCloseException neverConnected) {
-            throw failure(process, output, neverConnected);
-        } catch (ClosedChannelException endedBefore) {
-            throw failure(process, output, endedBefore);
+        } catch (ClosedChannelException neverConnected) {
+            jvm.kill();
+            throw new StartException(
+                    jvm + " never connected; its log ends:\n" + LogTail.of(launch.log(), JvmProcess.TAIL_LINES),
+                    neverConnected);
         } finally {
             giveUp.cancel(false);
         }
-    }
-
-    private StartException failure(Process process, ProcessOutput output, IOException cause) {
-        kill(process);
-        try {
-            output.awaitEnd(JvmProcess.OUTPUT_TIMEOUT);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
-        return new StartException(
-                launch.name() + " (pid " + process.pid() + ") never connected; its log ends:\n"
-                        + LogTail.of(launch.log(), JvmProcess.TAIL_LINES),
-                cause);
     }
 
     private static void closeQuietly(ServerSocketChannel server) {

@@ -1,5 +1,8 @@
 package dev.muster.testkit.process;
 
+import dev.muster.harness.Jvm;
+import dev.muster.harness.LogTail;
+import dev.muster.harness.Pause;
 import dev.muster.testkit.control.Frame;
 import dev.muster.testkit.control.FrameChannel;
 import dev.muster.testkit.control.RefusedCallException;
@@ -10,15 +13,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
 
 /**
  * One forked JVM, seen from the conductor. Safe to use from several threads.
@@ -31,37 +29,24 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(40);
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
-    /** How long the last lines of a process that is gone may take into its log. */
-    static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(2);
 
     private final String name;
     private final Path log;
-    private final Process process;
-    private final FrameChannel channel;
-    private final ProcessOutput output;
+    private final Jvm jvm;
+    private final Calls calls;
     private final StallWatch stalls;
-    private final ProcessEvents events;
-    private final AtomicLong calls = new AtomicLong();
-    private final Map<Long, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
-    private final CompletableFuture<String> gone = new CompletableFuture<>();
-    private final Pause pause;
     private final CpuLimit cpuLimit;
     private final Set<Equipment> equipment;
-    private final Outbox outbox;
     private volatile @Nullable WallClock clock;
 
-    JvmProcess(Launch launch, Process process, ProcessOutput output, FrameChannel channel, StallWatch stalls) {
+    JvmProcess(Launch launch, Jvm jvm, FrameChannel channel, StallWatch stalls) {
         this.name = launch.name();
         this.log = launch.log();
         this.equipment = launch.equipment();
-        this.process = process;
-        this.channel = channel;
-        this.output = output;
+        this.jvm = jvm;
         this.stalls = stalls;
-        this.events = new ProcessEvents(launch, stalls.listener(source()));
-        this.pause = new Pause(process.pid());
-        this.cpuLimit = new CpuLimit(name, process.pid());
-        this.outbox = new Outbox(name, channel, this::goneText);
+        this.calls = new Calls(jvm, log, channel, new ProcessEvents(launch, stalls.listener(source())));
+        this.cpuLimit = new CpuLimit(name, pid());
     }
 
     /**
@@ -71,10 +56,7 @@ public final class JvmProcess<T extends AutoCloseable> {
      */
     void open(Path clockFile) {
         clock = equipment.contains(Equipment.CLOCK) ? new WallClock(clockFile, this) : null;
-        events.begin();
-        Thread reader = new Thread(this::readAnswers, "muster-testkit-" + name);
-        reader.setDaemon(true);
-        reader.start();
+        calls.begin(() -> stalls.ended(source()));
     }
 
     /**
@@ -89,7 +71,7 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     void start(byte[] startBytes) throws InterruptedException {
         try {
-            exchange(Frame.Kind.START, startBytes, Conductor.START_TIMEOUT, "starting");
+            calls.exchange(Frame.Kind.START, startBytes, Conductor.START_TIMEOUT, "starting");
         } catch (RuntimeException failure) {
             kill();
             throw new StartException(
@@ -106,24 +88,25 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     /** The process id. */
     public long pid() {
-        return process.pid();
+        return jvm.process().pid();
     }
 
     /** How a {@link StallWatch} calls it: name and process id. */
     public String source() {
-        return name + " (pid " + pid() + ")";
+        return jvm.toString();
     }
 
     /** Does {@code then} once the process has ended, in a thread of its own; at once if it has. */
     public void onExit(Runnable then) {
-        CompletableFuture<Void> unused = process.onExit().thenRun(then);
+        jvm.whenEnded(then);
     }
 
     /** Whether it has ended. One whose socket has closed is about to: this returns once it has. */
     public boolean hasEnded() {
-        if (gone.isDone()) {
-            process.onExit()
-                    .completeOnTimeout(process, EXIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        if (calls.isOver()) {
+            jvm.process()
+                    .onExit()
+                    .completeOnTimeout(jvm.process(), EXIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         }
         return !isAlive();
@@ -135,12 +118,12 @@ public final class JvmProcess<T extends AutoCloseable> {
      * @throws IllegalThreadStateException if it runs
      */
     public int exitCode() {
-        return process.exitValue();
+        return jvm.process().exitValue();
     }
 
     /** The processor time it has used so far, in all its threads, in user and system mode; zero once it is gone. */
     public Duration cpuTime() {
-        return process.info().totalCpuDuration().orElse(Duration.ZERO);
+        return jvm.process().info().totalCpuDuration().orElse(Duration.ZERO);
     }
 
     /** The file its output goes to. */
@@ -150,7 +133,7 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     /** Whether the operating system still runs it. */
     public boolean isAlive() {
-        return process.isAlive();
+        return jvm.process().isAlive();
     }
 
     /**
@@ -165,7 +148,7 @@ public final class JvmProcess<T extends AutoCloseable> {
     @SuppressWarnings({"unchecked", "NullAway"}) // the bytes are those of the R that the call returned, null included
     public <R> R call(RemoteCall<? super T, R> call, Duration timeout) throws InterruptedException {
         byte[] bytes = Serialized.bytesOf(call, "a call on " + name);
-        byte[] answer = exchange(Frame.Kind.CALL, bytes, timeout, "a call");
+        byte[] answer = calls.exchange(Frame.Kind.CALL, bytes, timeout, "a call");
         try {
             return (R) Serialized.valueOf(answer);
         } catch (IOException | ClassNotFoundException failure) {
@@ -205,9 +188,12 @@ public final class JvmProcess<T extends AutoCloseable> {
      */
     public void pause() throws InterruptedException {
         requireRunning();
+        Assumptions.assumeTrue(
+                Pause.isVisible(),
+                "pausing a process needs /proc to see that it stands still, which this system does not have");
         stalls.injectionBegins(source());
         try {
-            pause.begin();
+            jvm.pause().begin();
         } catch (IOException failure) {
             throw new UncheckedIOException("cannot pause " + name, failure);
         } finally {
@@ -217,7 +203,7 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     /** The two faults that hold a process up share one injection: it lasts until neither is in force. */
     private void endInjectionUnlessHeld() {
-        if (!pause.isInForce() && !cpuLimit.isInForce()) {
+        if (!jvm.pause().isInForce() && !cpuLimit.isInForce()) {
             stalls.injectionEnds(source());
         }
     }
@@ -230,7 +216,7 @@ public final class JvmProcess<T extends AutoCloseable> {
     public void resume() throws InterruptedException {
         requireRunning();
         try {
-            pause.end();
+            jvm.pause().end();
         } catch (IOException failure) {
             throw new UncheckedIOException("cannot resume " + name, failure);
         } finally {
@@ -240,7 +226,7 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     /** Whether it runs, but is paused. */
     public boolean isPaused() {
-        return pause.isInForce() && isAlive();
+        return jvm.pause().isInForce() && isAlive();
     }
 
     /**
@@ -283,7 +269,7 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     private void requireRunning() {
         if (!isAlive()) {
-            throw new ProcessGoneException(goneText());
+            throw new ProcessGoneException(calls.goneText());
         }
     }
 
@@ -294,9 +280,9 @@ public final class JvmProcess<T extends AutoCloseable> {
      * @throws CallTimeoutException if that takes longer than 40 seconds; the process has been killed then
      */
     public void stop() throws InterruptedException {
-        requireNotPaused();
+        calls.requireNotPaused();
         try {
-            exchange(Frame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
+            calls.exchange(Frame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
         } catch (ProcessGoneException alreadyThere) {
             // it ended before it could say that it had stopped: what we wanted
         } finally {
@@ -307,8 +293,8 @@ public final class JvmProcess<T extends AutoCloseable> {
     /** As {@link #stop}, but lets the JVM end in its own time; refuses an end that takes longer, or is not in good order. */
     void stopOrderly(Duration timeout) throws InterruptedException {
         try {
-            exchange(Frame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
-            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS) || process.exitValue() != 0) {
+            calls.exchange(Frame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
+            if (!jvm.endWithin(timeout) || exitCode() != 0) {
                 throw new IllegalStateException(name + " must end well within " + timeout + " of its stop, did not");
             }
         } finally {
@@ -321,101 +307,13 @@ public final class JvmProcess<T extends AutoCloseable> {
      * before. Does nothing if it is.
      */
     public void kill() {
-        boolean wasInterrupted = Thread.interrupted();
-        try {
-            killNow();
-        } catch (InterruptedException insisting) {
-            wasInterrupted = true; // the process has its signal; only the wait is cut short
-        } finally {
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        jvm.kill();
+        calls.close();
+        cpuLimit.close();
     }
 
     /** The signal alone; {@link #kill} still has to follow. */
     public void signalKill() {
-        Fork.kill(process);
-    }
-
-    private void killNow() throws InterruptedException {
-        signalKill();
-        try {
-            process.onExit().get(EXIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            output.awaitEnd(OUTPUT_TIMEOUT);
-            outbox.close();
-            channel.close();
-            pause.forget();
-            cpuLimit.close();
-        } catch (TimeoutException | ExecutionException | IOException failure) {
-            throw new IllegalStateException(name + " (pid " + pid() + ") did not die of SIGKILL: " + failure, failure);
-        }
-    }
-
-    private byte[] exchange(Frame.Kind kind, byte[] content, Duration timeout, String what)
-            throws InterruptedException {
-        requireNotPaused();
-        long number = calls.incrementAndGet();
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        pending.put(number, answer);
-        try {
-            if (gone.isDone()) {
-                throw new ProcessGoneException(gone.join());
-            }
-            outbox.send(new Frame(kind, number, content), answer);
-            return answer.get(Debugging.patience(timeout).toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException late) {
-            throw new CallTimeoutException(
-                    what + " on " + name + " (pid " + pid() + ") had no answer within " + timeout, late);
-        } catch (ExecutionException failure) {
-            throw failure.getCause() instanceof RuntimeException known ? known : new IllegalStateException(failure);
-        } finally {
-            pending.remove(number);
-            answer.cancel(false); // what was not written by now will not be
-        }
-    }
-
-    private void requireNotPaused() {
-        if (isPaused()) {
-            throw new ProcessPausedException(
-                    name + " (pid " + pid() + ") is paused and cannot answer: resume it first");
-        }
-    }
-
-    private void readAnswers() {
-        try {
-            for (Frame frame = channel.read(); frame != null; frame = channel.read()) {
-                if (!events.take(frame)) {
-                    settle(frame);
-                }
-            }
-        } catch (IOException | ClassNotFoundException | RuntimeException closedOrBroken) {
-            Fork.kill(process); // nothing can be asked of it any more
-        } finally {
-            events.close();
-            stalls.ended(source());
-            gone.complete(goneText());
-            outbox.close();
-            pending.values().forEach(waiting -> waiting.completeExceptionally(new ProcessGoneException(goneText())));
-        }
-    }
-
-    private void settle(Frame frame) throws IOException, ClassNotFoundException {
-        CompletableFuture<byte[]> waiting = pending.remove(frame.call());
-        if (waiting == null) {
-            return; // nobody waits any longer
-        }
-        if (frame.kind() == Frame.Kind.RETURNED) {
-            waiting.complete(frame.content());
-        } else if (Serialized.valueOf(frame.content()) instanceof RemoteProblem problem) {
-            waiting.completeExceptionally(new RemoteCallException(name, problem));
-        } else {
-            throw new IOException("malformed answer of kind " + frame.kind());
-        }
-    }
-
-    private String goneText() {
-        String exit = process.isAlive() ? "its socket closed" : "exit code " + process.exitValue();
-        return name + " (pid " + pid() + ") is gone, " + exit + "; log " + log;
+        jvm.signalKill();
     }
 }

@@ -13,7 +13,7 @@ public interface OutputListener {
      *
      * @param process the name given at launch
      * @param nanos this JVM's {@link System#nanoTime} when the line arrived
-     * @param text without its end; at most {@link ProcessOutput#MAX_LINE_BYTES} bytes, a longer line is broken
+     * @param text without its end; at most {@link dev.muster.harness.Output#MAX_LINE_BYTES} bytes, a longer line is broken
      */
     void line(String process, long nanos, String text);
 }

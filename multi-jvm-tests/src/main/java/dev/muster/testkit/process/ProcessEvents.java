@@ -1,7 +1,6 @@
 package dev.muster.testkit.process;
 
 import dev.muster.testkit.control.Delivery;
-import dev.muster.testkit.control.Dropped;
 import dev.muster.testkit.control.EventListener;
 import dev.muster.testkit.control.Frame;
 import dev.muster.testkit.control.PushedEvent;
@@ -22,8 +21,7 @@ final class ProcessEvents implements AutoCloseable {
         this.name = launch.name();
         this.stalls = stalls;
         this.listener = launch.events();
-        delivery =
-                new Delivery<>("events of " + name, frame -> frame.content().length, ProcessEvents::gap, this::deliver);
+        delivery = new Delivery<>("events of " + name, frame -> frame.content().length, Frame::gap, this::deliver);
     }
 
     void begin() {
@@ -66,10 +64,6 @@ final class ProcessEvents implements AutoCloseable {
         } catch (RuntimeException | AssertionError failure) {
             System.err.println("the listener to events of " + name + " failed at " + event + ": " + failure);
         }
-    }
-
-    private static Frame gap(long dropped) {
-        return new Frame(Frame.Kind.EVENT, System.nanoTime(), Serialized.bytesOf(new Dropped(dropped), "a gap"));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import dev.muster.harness.LogTail;
 import dev.muster.testkit.classpath.ClassPath;
 import dev.muster.testkit.classpath.Hash;
 import java.io.IOException;

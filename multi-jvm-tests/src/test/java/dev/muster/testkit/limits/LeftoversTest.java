@@ -2,6 +2,7 @@ package dev.muster.testkit.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.faults.machine.Program;
 import dev.muster.testkit.process.Conductor;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ class LeftoversTest {
         Path used = Files.createDirectory(folder.resolve("used"));
         try (FullDisk living = FullDisk.on(used)) {
             long dead = pidOfTheDead();
-            Optional<String> failure = Command.failure(
+            Optional<String> failure = Program.failure(
                     "mount", "-t", "tmpfs", "-o", "size=64k", "muster_" + dead + "_1", abandoned.toString());
             assertThat(failure).isEmpty();
 

@@ -3,8 +3,9 @@ package dev.muster.testkit.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.faults.machine.Program;
+import dev.muster.harness.LogTail;
 import dev.muster.testkit.control.FrameChannel;
-import dev.muster.testkit.limits.Command;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -257,7 +258,7 @@ class JvmProcessTest {
     void a_call_larger_than_a_socket_takes_times_out_on_a_process_that_was_stopped_from_outside() throws Exception {
         JvmProcess<Tally> process = launch("n1");
         byte[] large = new byte[8 * 1024 * 1024];
-        Command.failure("sh", "-c", "kill -STOP " + process.pid());
+        Program.failure("sh", "-c", "kill -STOP " + process.pid());
 
         CompletableFuture<Throwable> call = CompletableFuture.supplyAsync(() -> {
             try {

@@ -2,6 +2,8 @@ package dev.muster.testkit.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.harness.LogTail;
+import dev.muster.harness.Output;
 import dev.muster.testkit.control.Delivery;
 import dev.muster.testkit.control.NodeOutput;
 import java.io.IOException;
@@ -67,13 +69,13 @@ class ProcessOutputTest {
 
         process.call(
                 tally -> {
-                    System.out.println("x".repeat(ProcessOutput.MAX_LINE_BYTES + 5));
+                    System.out.println("x".repeat(Output.MAX_LINE_BYTES + 5));
                     return 0;
                 },
                 Until.PATIENCE);
 
         Until.holds("two pieces", () -> lines.size() >= 2);
-        assertThat(lines).extracting(line -> line.text().length()).containsExactly(ProcessOutput.MAX_LINE_BYTES, 5);
+        assertThat(lines).extracting(line -> line.text().length()).containsExactly(Output.MAX_LINE_BYTES, 5);
     }
 
     @Test

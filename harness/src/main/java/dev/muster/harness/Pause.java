@@ -1,7 +1,7 @@
-package dev.muster.testkit.process;
+package dev.muster.harness;
 
 import dev.muster.faults.machine.LastWill;
-import dev.muster.testkit.limits.Command;
+import dev.muster.faults.machine.Program;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
@@ -14,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * Holds one process still by SIGSTOP, as a long garbage collection or a suspended virtual machine does, and lets it go on
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Assumptions;
  * <p>The kernel goes on to accept connections and bytes for a stopped process until its buffers are full. A process that
  * is stopped when this JVM dies is killed: it could not notice by itself.
  */
-final class Pause {
+public final class Pause {
     private static final Path PROCESSES = Path.of("/proc");
     private static final char STOPPED = 'T';
     private static final Duration EFFECT_TIMEOUT = Duration.ofSeconds(10);
@@ -37,20 +36,26 @@ final class Pause {
         this.pid = pid;
     }
 
+    /** Whether this system shows that threads stand still. Where not, the signals are sent and nothing is waited for. */
+    public static boolean isVisible() {
+        return Files.isDirectory(PROCESSES.resolve("self/task"));
+    }
+
+    static LastWill killedWithThisJvm(long pid) throws IOException {
+        return LastWill.of("kill -KILL \"$1\"", Long.toString(pid));
+    }
+
     /** Whether the process is being held. */
-    boolean isInForce() {
+    public boolean isInForce() {
         return isInForce;
     }
 
     /** Stops the process and waits until every thread of it stands. Does nothing if it is stopped already. */
-    synchronized void begin() throws IOException, InterruptedException {
+    public synchronized void begin() throws IOException, InterruptedException {
         if (isInForce) {
             return;
         }
-        Assumptions.assumeTrue(
-                Files.isDirectory(PROCESSES.resolve("self/task")),
-                "pausing a process needs /proc to see that it stands still, which this system does not have");
-        will = LastWill.of("kill -KILL \"$1\"", Long.toString(pid));
+        will = killedWithThisJvm(pid);
         isInForce = true;
         try {
             signal("STOP");
@@ -62,7 +67,7 @@ final class Pause {
     }
 
     /** Lets the process go on and waits until it does. Does nothing if it is not stopped. */
-    synchronized void end() throws IOException, InterruptedException {
+    public synchronized void end() throws IOException, InterruptedException {
         if (!isInForce) {
             return;
         }
@@ -81,7 +86,7 @@ final class Pause {
     }
 
     private void signal(String signal) throws IOException {
-        Optional<String> failure = Command.failure("sh", "-c", "kill -" + signal + " \"$1\"", "sh", Long.toString(pid));
+        Optional<String> failure = Program.failure("sh", "-c", "kill -" + signal + " \"$1\"", "sh", Long.toString(pid));
         if (failure.isPresent()) {
             throw new IOException("process " + pid + " could not be sent SIG" + signal + ": " + failure.orElseThrow());
         }
@@ -112,7 +117,7 @@ final class Pause {
 
     private void await(String what, BooleanSupplier condition) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + EFFECT_TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
+        while (isVisible() && !condition.getAsBoolean()) {
             if (System.nanoTime() - deadlineNanos >= 0) {
                 throw new IllegalStateException(
                         "process " + pid + " did not " + what + " within " + EFFECT_TIMEOUT.toSeconds() + " s");

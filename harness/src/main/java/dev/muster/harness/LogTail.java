@@ -1,8 +1,8 @@
-package dev.muster.testkit.process;
+package dev.muster.harness;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.charset.CodingErrorAction;
+import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,12 +15,8 @@ public final class LogTail {
     /** At most {@code lines} lines, joined; a file that cannot be read gives a line that says so. */
     public static String of(Path log, int lines) {
         ArrayDeque<String> tail = new ArrayDeque<>();
-        var decoder = StandardCharsets.UTF_8
-                .newDecoder()
-                .onMalformedInput(CodingErrorAction.REPLACE)
-                .onUnmappableCharacter(CodingErrorAction.REPLACE);
         try (BufferedReader reader =
-                new BufferedReader(new java.io.InputStreamReader(Files.newInputStream(log), decoder))) {
+                new BufferedReader(new InputStreamReader(Files.newInputStream(log), StandardCharsets.UTF_8))) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 tail.add(line);
                 if (tail.size() > lines) {
