@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 
 /** A cluster, each node in a JVM of its own. Closing it ends them. */
 final class Replicas implements AutoCloseable {
@@ -22,8 +21,7 @@ final class Replicas implements AutoCloseable {
         Replicas replicas = new Replicas();
         try {
             for (int index = 0; index < count; index++) {
-                Child.Launch launch = new Child.Launch(main, Crew.FLAGS, OptionalInt.empty(), words);
-                replicas.children.add(Child.start(words + " node=" + index, launch));
+                replicas.children.add(Child.start(words + " node=" + index, main, Crew.FLAGS, words));
             }
             for (int index = 0; index < count; index++) {
                 replicas.children.get(index).awaitReady();

@@ -6,14 +6,11 @@ import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalInt;
 
 /**
  * Money moves from one entity to another: by two plain requests, by two that run once, and by a message that is stored with the first write. All ways
@@ -34,13 +31,13 @@ public final class Delivery {
         Crew.describeMachine(sheet);
         sheet.columns(ways);
         for (int entities : options.numbers("entities", Defaults.always("1000"), 1_000_000)) {
-            Path folder = Files.createTempDirectory("muster-bench");
-            Child.Launch launch = new Child.Launch(
-                    DeliveryNode.class,
-                    Crew.FLAGS,
-                    OptionalInt.empty(),
-                    Words.none().with("data", folder));
-            try (Child node = Child.start("delivery", launch).awaitReady()) {
+            try (WorkFolder folder = WorkFolder.temporary("muster-bench");
+                    Child node = Child.start(
+                                    "delivery",
+                                    DeliveryNode.class,
+                                    Crew.FLAGS,
+                                    Words.none().with("data", folder.path()))
+                            .awaitReady()) {
                 for (int round = -warmUps; round < rounds; round++) {
                     String cell = entities + " entities";
                     sheet.progress(cell + ", round " + round);
@@ -57,8 +54,6 @@ public final class Delivery {
                         }
                     }
                 }
-            } finally {
-                Machine.delete(folder);
             }
         }
     }

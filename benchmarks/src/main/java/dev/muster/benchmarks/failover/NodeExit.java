@@ -41,7 +41,7 @@ final class NodeExit {
             return Behaviors.same();
         });
         ActorRef follower =
-                Adapter.toClassic(Adapter.toTyped(system).systemActorOf(following, "obituary", Props.empty()));
+                Adapter.toClassic(Adapter.toTyped(system).systemActorOf(following, "node-exit", Props.empty()));
         Cluster.get(system)
                 .subscribe(
                         follower,

@@ -10,7 +10,6 @@ import dev.muster.benchmarks.process.Words;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalInt;
 
 /** Operations on replicated values that are linear by nature, at one size and at a tenth of it, in turn in one JVM. */
 public final class Growth {
@@ -24,9 +23,9 @@ public final class Growth {
         List<Integer> sizes = List.of(most, Math.max(1, most / 10));
         Crew.describeMachine(sheet);
         sheet.columns(sizes.stream().map(String::valueOf).toList());
-        Child.Launch launch = new Child.Launch(
-                GrowthNode.class, Crew.FLAGS, OptionalInt.empty(), Words.none().with("elements", most));
-        try (Child node = Child.start("growth", launch).awaitReady()) {
+        try (Child node = Child.start(
+                        "growth", GrowthNode.class, Crew.FLAGS, Words.none().with("elements", most))
+                .awaitReady()) {
             for (int round = 0; round < warmUps + rounds; round++) {
                 sheet.progress("round " + (round - warmUps));
                 for (int size : Turns.order(sizes, round)) {

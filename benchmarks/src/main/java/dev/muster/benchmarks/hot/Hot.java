@@ -6,15 +6,12 @@ import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.OptionalInt;
 
 /** Clients of three nodes add to one value: a replicated counter, a durable one, or an entity that stores nothing. */
 public final class Hot {
@@ -29,10 +26,10 @@ public final class Hot {
         int rounds = options.number("rounds", new Defaults("3", "1"), 1000);
         Crew.describeMachine(sheet);
         sheet.columns(SUBJECTS);
-        Path folder = Files.createTempDirectory("muster-hot");
-        Words data = Words.none().with("data", folder);
-        try (Child nodes = Child.start("hot", new Child.Launch(HotNodes.class, Crew.FLAGS, OptionalInt.empty(), data))
-                .awaitReady()) {
+        try (WorkFolder folder = WorkFolder.temporary("muster-hot");
+                Child nodes = Child.start(
+                                "hot", HotNodes.class, Crew.FLAGS, Words.none().with("data", folder.path()))
+                        .awaitReady()) {
             for (String subject : SUBJECTS) {
                 add(nodes, subject, Math.min(PRACTICE, Collections.max(sizes)));
             }
@@ -46,8 +43,6 @@ public final class Hot {
                     }
                 }
             }
-        } finally {
-            Machine.delete(folder);
         }
     }
 

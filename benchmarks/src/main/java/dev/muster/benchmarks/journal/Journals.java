@@ -6,16 +6,15 @@ import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 
 /**
  * Events stored in Cassandra by Muster's journal, with the fence on every write and with the fence at recovery, and by
@@ -50,8 +49,9 @@ public final class Journals {
         try (CassandraServer server = CassandraServer.start(folder, 0)) {
             for (String name : names) {
                 Words words = Words.none().with("subject", name).with("server", server.address());
-                Child.Launch launch = new Child.Launch(JournalNode.class, Crew.FLAGS, OptionalInt.empty(), words);
-                subjects.add(new Subject(name, Child.start(name, launch).awaitReady()));
+                subjects.add(new Subject(
+                        name,
+                        Child.start(name, JournalNode.class, Crew.FLAGS, words).awaitReady()));
             }
             Journals journals = new Journals(options, sheet);
             for (int entities : options.numbers("entities", new Defaults("1,100", "10"), 10_000)) {
@@ -60,7 +60,7 @@ public final class Journals {
             journals.overlap(subjects);
         } finally {
             subjects.forEach(subject -> subject.child().close());
-            Machine.delete(folder);
+            WorkFolder.delete(folder);
         }
     }
 

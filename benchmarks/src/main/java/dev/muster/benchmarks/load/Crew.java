@@ -2,8 +2,8 @@ package dev.muster.benchmarks.load;
 
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +90,7 @@ public final class Crew implements AutoCloseable {
         try {
             for (int index = before; index < before + count; index++) {
                 places.add(lodging.places().get());
-                children.add(Child.start(name(index), launch(index, 0, core(firstCore, index - before))));
+                children.add(launch(index, 0, core(firstCore, index - before)));
             }
             for (Child child : children.subList(before, children.size())) {
                 child.awaitReady();
@@ -105,7 +105,7 @@ public final class Crew implements AutoCloseable {
     /** Starts a node in the place of one that has ended, and waits until it is up; it joins through another that runs. */
     public void replace(int index, int other) throws IOException, InterruptedException {
         children.get(index).close();
-        children.set(index, Child.start(name(index), launch(index, other, OptionalInt.empty())));
+        children.set(index, launch(index, other, OptionalInt.empty()));
         children.get(index).awaitReady();
     }
 
@@ -137,7 +137,7 @@ public final class Crew implements AutoCloseable {
     @Override
     public void close() throws IOException {
         children.forEach(Child::close);
-        Machine.delete(folder);
+        WorkFolder.delete(folder);
     }
 
     /** System properties reach the configuration of all subjects alike. */
@@ -156,11 +156,7 @@ public final class Crew implements AutoCloseable {
                         (firstCore.getAsInt() + offset) % Runtime.getRuntime().availableProcessors());
     }
 
-    private String name(int index) {
-        return label() + " " + index;
-    }
-
-    private Child.Launch launch(int index, int seed, OptionalInt core) {
+    private Child launch(int index, int seed, OptionalInt core) throws IOException {
         Site site = new Site(
                 places.get(index), places.get(seed), plan.shards(), plan.passivateAfter(), folder.resolve("n" + index));
         Words words = site.words().with("kind", label()).with("folder", folder);
@@ -168,6 +164,6 @@ public final class Crew implements AutoCloseable {
         // Else connections leave from another address, and a filter between the nodes' own ones does not see them.
         flags.add("-Dpekko.remote.artery.advanced.tcp.outbound-client-hostname="
                 + places.get(index).host());
-        return new Child.Launch(plan.main(), flags, core, words);
+        return Child.start(label() + " " + index, plan.main(), flags, words, core);
     }
 }

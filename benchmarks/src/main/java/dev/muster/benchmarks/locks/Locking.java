@@ -8,6 +8,7 @@ import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -108,8 +108,7 @@ public final class Locking implements AutoCloseable {
                     .with("port", port)
                     .with("seeds", seeds)
                     .with("data", folder.resolve(subject));
-            children.add(
-                    Child.start(subject + port, new Child.Launch(LockNode.class, FLAGS, OptionalInt.empty(), words)));
+            children.add(Child.start(subject + port, LockNode.class, FLAGS, words));
         }
         List<Child> started = List.copyOf(children.subList(children.size() - NODES, children.size()));
         for (Child child : started) {
@@ -147,6 +146,6 @@ public final class Locking implements AutoCloseable {
     public void close() throws IOException {
         children.forEach(Child::close);
         etcd.close();
-        Machine.delete(folder);
+        WorkFolder.delete(folder);
     }
 }

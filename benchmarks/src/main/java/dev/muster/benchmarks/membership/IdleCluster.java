@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 
 /** A cluster in which nothing happens, each member in a JVM of its own. Closing it ends them. */
 final class IdleCluster implements AutoCloseable {
@@ -40,8 +39,7 @@ final class IdleCluster implements AutoCloseable {
         int before = members.size();
         Words words = Words.none().with("subject", subject.label());
         for (int index = before; index < size; index++) {
-            Child.Launch launch = new Child.Launch(MemberNode.class, FLAGS, OptionalInt.empty(), words);
-            members.add(Child.start(subject.label() + " " + index, launch));
+            members.add(Child.start(subject.label() + " " + index, MemberNode.class, FLAGS, words));
         }
         for (Child child : members.subList(before, size)) {
             child.awaitReady();

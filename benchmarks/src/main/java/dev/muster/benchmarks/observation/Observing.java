@@ -6,14 +6,11 @@ import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalInt;
 
 /** The same asks with nobody watching, with metrics and tracing switched on, and within a trace. All take turns of a second in one JVM. */
 public final class Observing {
@@ -31,10 +28,13 @@ public final class Observing {
         Crew.describeMachine(sheet);
         sheet.columns(subjects);
         for (String mode : options.words("modes", Defaults.always(String.join(",", MODES)), MODES)) {
-            Path folder = Files.createTempDirectory("muster-bench");
-            Words setting = Words.none().with("data", folder).with("mode", mode);
-            Child.Launch launch = new Child.Launch(ObservedNodes.class, Crew.FLAGS, OptionalInt.empty(), setting);
-            try (Child nodes = Child.start("observation", launch).awaitReady()) {
+            try (WorkFolder folder = WorkFolder.temporary("muster-bench");
+                    Child nodes = Child.start(
+                                    "observation",
+                                    ObservedNodes.class,
+                                    Crew.FLAGS,
+                                    Words.none().with("data", folder.path()).with("mode", mode))
+                            .awaitReady()) {
                 for (int round = -warmUps; round < rounds; round++) {
                     sheet.progress(mode + ", round " + round);
                     for (String subject : Turns.order(subjects, round + warmUps)) {
@@ -45,8 +45,6 @@ public final class Observing {
                         }
                     }
                 }
-            } finally {
-                Machine.delete(folder);
             }
         }
     }

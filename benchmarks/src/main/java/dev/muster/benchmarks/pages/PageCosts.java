@@ -8,6 +8,7 @@ import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,11 +59,8 @@ public final class PageCosts {
         sheet.note(Machine.describe() + ", each JVM with " + String.join(" ", FLAGS));
         sheet.columns(SUBJECTS);
         for (int shards : sizes) {
-            Path folder = Files.createTempDirectory("muster-pages");
-            try {
-                costs.measure(folder, nodes, shards);
-            } finally {
-                Machine.delete(folder);
+            try (WorkFolder folder = WorkFolder.temporary("muster-pages")) {
+                costs.measure(folder.path(), nodes, shards);
             }
         }
     }
@@ -99,8 +96,7 @@ public final class PageCosts {
     }
 
     private static Child start(String name, Words plan) throws IOException, InterruptedException {
-        return Child.start(name, new Child.Launch(WatchedNodes.class, FLAGS, OptionalInt.empty(), plan))
-                .awaitReady();
+        return Child.start(name, WatchedNodes.class, FLAGS, plan).awaitReady();
     }
 
     /** Every second watcher has the token. */

@@ -1,9 +1,6 @@
 package dev.muster.benchmarks.process;
 
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
+import dev.muster.harness.Jvm;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.slf4j.LoggerFactory;
@@ -35,7 +32,9 @@ public final class Commands {
         // Set up by one thread; else it complains of those that log meanwhile.
         LoggerFactory.getILoggerFactory();
         try {
-            start.commands().serve();
+            Commands commands = start.commands();
+            say(READY);
+            Jvm.followParent(line -> say(commands.answer(line)));
         } catch (Throwable failure) {
             failure.printStackTrace();
             say(FAILED + " to start: " + failure.toString().replace('\n', ' '));
@@ -47,14 +46,6 @@ public final class Commands {
     public Commands on(String name, Command command) {
         commands.put(name, command);
         return this;
-    }
-
-    private void serve() throws IOException {
-        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        say(READY);
-        for (String line = in.readLine(); line != null; line = in.readLine()) {
-            say(answer(line));
-        }
     }
 
     @SuppressWarnings("SystemOut") // the stream is the connection to the parent

@@ -5,6 +5,7 @@ import dev.muster.benchmarks.load.Site;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import dev.muster.runtime.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,8 +67,7 @@ final class Members implements AutoCloseable {
         List<String> flags = new ArrayList<>(FLAGS);
         flags.addAll(contender.flags());
         flags.add("-Dmuster.profile=" + profile.name().toLowerCase(Locale.ROOT));
-        return Child.start(
-                contender.label() + " " + node, new Child.Launch(RestartNode.class, flags, OptionalInt.empty(), words));
+        return Child.start(contender.label() + " " + node, RestartNode.class, flags, words);
     }
 
     /** Has each node ask all entities, so that these exist and it knows where. */
@@ -133,6 +133,6 @@ final class Members implements AutoCloseable {
     public void close() throws IOException {
         children.forEach(Child::kill);
         children.forEach(Child::close);
-        Machine.delete(folder);
+        WorkFolder.delete(folder);
     }
 }

@@ -6,8 +6,8 @@ import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.measure.Turns;
 import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalInt;
 
 /**
  * How many events entities store in a second, in one JVM and in several that share a journal, and how long one takes to come back from
@@ -142,8 +141,8 @@ public final class Store {
                 flags.add("-Dmuster.persistence.sqlite.synchronous=" + subject.toUpperCase(Locale.ROOT));
                 Words words = Words.none().with("data", site.folder).with("use", use);
                 for (int index = 0; index < nodes; index++) {
-                    Child.Launch launch = new Child.Launch(StoreNode.class, flags, OptionalInt.empty(), words);
-                    site.children.add(Child.start(subject + " " + index, launch).awaitReady());
+                    site.children.add(Child.start(subject + " " + index, StoreNode.class, flags, words)
+                            .awaitReady());
                 }
                 return site;
             } catch (IOException | InterruptedException | RuntimeException failed) {
@@ -155,7 +154,7 @@ public final class Store {
         @Override
         public void close() throws IOException {
             children.forEach(Child::close);
-            Machine.delete(folder);
+            WorkFolder.delete(folder);
         }
     }
 }

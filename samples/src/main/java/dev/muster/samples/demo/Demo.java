@@ -1,5 +1,6 @@
 package dev.muster.samples.demo;
 
+import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
@@ -9,11 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the demo's node processes and does what the keys say, or runs the {@link Script}. */
@@ -46,7 +45,7 @@ public final class Demo {
                 complain("another demo runs on " + folder + ", and both would count in one journal; end it first", 2);
             }
             if (options.data() == DemoOptions.Data.FRESH) {
-                delete(folder);
+                WorkFolder.delete(folder);
             }
             System.exit(run(folder, options, beginNanos));
         }
@@ -189,17 +188,6 @@ public final class Demo {
             return lock != null;
         } catch (OverlappingFileLockException e) {
             return false;
-        }
-    }
-
-    private static void delete(Path folder) throws IOException {
-        if (!Files.exists(folder)) {
-            return;
-        }
-        try (Stream<Path> paths = Files.walk(folder)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
         }
     }
 }

@@ -171,11 +171,7 @@ final class DemoCluster implements AutoCloseable {
         }
         all.forEach(NodeProcess::askToEnd);
         try {
-            for (NodeProcess node : all) {
-                node.endWithin(END_LIMIT);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            all.forEach(node -> node.endWithin(END_LIMIT));
         } finally {
             network.close();
             store.close();
@@ -204,7 +200,7 @@ final class DemoCluster implements AutoCloseable {
         List<String> join = List.of("--seeds", String.join(",", seeds));
         List<String> arguments =
                 Stream.of(ports, data, join).flatMap(List::stream).toList();
-        NodeProcess node = NodeProcess.start(name, flags, arguments, folder);
+        NodeProcess node = new NodeProcess(name, flags, arguments, folder);
         nodes.add(node);
         node.whenEnded(() -> tellOthers(node));
         return node;

@@ -1,15 +1,11 @@
 package dev.muster.samples.demo;
 
+import dev.muster.harness.Jvm;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.web.Routes;
 import dev.muster.samples.Counter;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -104,12 +100,7 @@ public final class DemoNode {
     private static void followParent(AtomicReference<@Nullable Node> running, CountDownLatch end) {
         Thread watcher = new Thread(
                 () -> {
-                    try (BufferedReader parent =
-                            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-                        parent.lines().forEach(line -> heed(line, running.get()));
-                    } catch (IOException | UncheckedIOException e) {
-                        // A broken pipe says the same as its end.
-                    }
+                    Jvm.followParent(line -> heed(line, running.get()));
                     end.countDown();
                     try {
                         TimeUnit.SECONDS.sleep(CLOSING_SECONDS);

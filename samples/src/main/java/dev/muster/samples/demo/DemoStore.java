@@ -1,11 +1,12 @@
 package dev.muster.samples.demo;
 
-import java.io.BufferedReader;
+import dev.muster.harness.Jvm;
+import dev.muster.harness.Output;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 
 /** Where the nodes of a demo keep what entities store. Closing it ends what was started for it. */
 interface DemoStore extends AutoCloseable {
@@ -46,35 +47,25 @@ interface DemoStore extends AutoCloseable {
     }
 
     /** A Cassandra of the demo's own, on a free port. */
-    record CassandraProcess(Process process, String address, String datacenter) implements DemoStore {
+    record CassandraProcess(Jvm jvm, String address, String datacenter) implements DemoStore {
         private static CassandraProcess start(Path data) throws IOException {
             String classPath = System.getProperty("muster.demo.cassandra", "");
             if (classPath.isEmpty()) {
                 throw new IllegalStateException("only ./muster demo --store cassandra knows where Cassandra is");
             }
-            Process process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-Xmx32m",
-                            "-XX:+UseSerialGC",
-                            "-cp",
-                            classPath,
-                            "dev.muster.cassandra.Cassandra",
-                            "--with-parent",
-                            "--port",
-                            "0",
-                            "--data",
-                            data.toString())
-                    .redirectError(ProcessBuilder.Redirect.INHERIT)
-                    .start();
-            BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
-            String line = output.readLine();
-            String[] words = line == null ? new String[0] : line.split(" ", -1);
+            ProcessBuilder command = Jvm.command(
+                    List.of("-Xmx32m", "-XX:+UseSerialGC"),
+                    classPath,
+                    "dev.muster.cassandra.Cassandra",
+                    List.of("--with-parent", "--port", "0", "--data", data.toString()));
+            CompletableFuture<String> first = new CompletableFuture<>();
+            Jvm jvm = Jvm.start("Cassandra", command, Output.lines(first::complete, () -> first.complete("")));
+            String[] words = first.join().split(" ", -1);
             if (words.length != 3) {
-                process.destroyForcibly();
+                jvm.signalKill();
                 throw new IllegalStateException("Cassandra did not start; its log: " + data.resolve("cassandra.log"));
             }
-            return new CassandraProcess(process, words[1], words[2]);
+            return new CassandraProcess(jvm, words[1], words[2]);
         }
 
         @Override
@@ -89,11 +80,7 @@ interface DemoStore extends AutoCloseable {
         /** Its process ends when nobody speaks to it any more. */
         @Override
         public void close() {
-            try {
-                process.getOutputStream().close();
-            } catch (IOException e) {
-                // It is gone already.
-            }
+            jvm.askToEnd();
         }
     }
 }

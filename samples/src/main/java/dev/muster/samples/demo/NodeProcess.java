@@ -1,32 +1,24 @@
 package dev.muster.samples.demo;
 
-import java.io.BufferedReader;
+import dev.muster.harness.Jvm;
+import dev.muster.harness.LogTail;
+import dev.muster.harness.Output;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** One node in a process of its own. The process ends when this one does, however that happens. Thread safe. */
 final class NodeProcess {
-    private final String name;
-    private final Process process;
     private final Path log;
-    private final CompletableFuture<Addresses> addresses;
+    private final CompletableFuture<Addresses> addresses = new CompletableFuture<>();
+    private final long beginNanos = System.nanoTime();
+    private final Jvm jvm;
     private volatile boolean wasTold;
-
-    private NodeProcess(String name, Process process, Path log, CompletableFuture<Addresses> addresses) {
-        this.name = name;
-        this.process = process;
-        this.log = log;
-        this.addresses = addresses;
-    }
 
     /**
      * Where a node was reached when it came up.
@@ -45,34 +37,30 @@ final class NodeProcess {
      * @param arguments what {@link DemoNode} is told, beside the name
      * @param folder where its log goes, behind what an earlier process of that name has written
      */
-    static NodeProcess start(String name, List<String> flags, List<String> arguments, Path folder) throws IOException {
-        Files.createDirectories(folder);
-        Path log = folder.resolve(name + ".log");
-        List<String> command = new ArrayList<>(javaCommand());
-        command.addAll(flags);
-        command.addAll(List.of(DemoNode.class.getName(), "--with-parent", "--name", name));
-        command.addAll(arguments);
-        long beginNanos = System.nanoTime();
-        Process process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
-        CompletableFuture<Addresses> addresses = new CompletableFuture<>();
-        Thread reader = new Thread(() -> read(name, process, log, beginNanos, addresses), "demo-output-" + name);
-        reader.setDaemon(true);
-        reader.start();
-        return new NodeProcess(name, process, log, addresses);
+    NodeProcess(String name, List<String> flags, List<String> arguments, Path folder) throws IOException {
+        log = Files.createDirectories(folder).resolve(name + ".log");
+        List<String> all = new ArrayList<>(Jvm.smallNodeFlags());
+        all.addAll(flags);
+        ProcessBuilder command = Jvm.command(
+                all,
+                System.getProperty("java.class.path"),
+                DemoNode.class.getName(),
+                List.of("--with-parent", "--name", name));
+        command.command().addAll(arguments);
+        command.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        jvm = Jvm.start(name, command, Output.lines(this::hear, () -> neverUp(name)));
     }
 
     String name() {
-        return name;
+        return jvm.name();
     }
 
     long pid() {
-        return process.pid();
+        return jvm.process().pid();
     }
 
     boolean isAlive() {
-        return process.isAlive();
+        return jvm.process().isAlive();
     }
 
     /** Whether the process has ended, and nobody had told it to. */
@@ -82,7 +70,7 @@ final class NodeProcess {
 
     /** Runs {@code action}, in some thread, when the process has ended without being told to. */
     void whenEndedByItself(Runnable action) {
-        var unused = process.onExit().thenRun(() -> {
+        jvm.whenEnded(() -> {
             if (!wasTold) {
                 action.run();
             }
@@ -91,15 +79,13 @@ final class NodeProcess {
 
     /** Runs {@code action}, in some thread, when the process has ended, however that happened. */
     void whenEnded(Runnable action) {
-        var unused = process.onExit().thenRun(action);
+        jvm.whenEnded(action);
     }
 
     /** Tells the node that the process of another one has ended. */
     void tellEnded(Addresses other) {
-        String line = DemoNode.ENDED + " " + other.id() + "\n";
         try {
-            process.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
-            process.getOutputStream().flush();
+            jvm.say(DemoNode.ENDED + " " + other.id());
         } catch (IOException e) {
             // It is gone, too.
         }
@@ -115,62 +101,35 @@ final class NodeProcess {
     }
 
     /** Ends the process as {@code kill -9} does, and waits until it is gone. */
-    void kill() throws InterruptedException {
+    void kill() {
         wasTold = true;
-        process.destroyForcibly();
-        process.waitFor();
+        jvm.kill();
     }
 
     /** Asks the process to leave and end; see {@link #endWithin}. */
     void askToEnd() {
         wasTold = true;
-        try {
-            process.getOutputStream().close();
-        } catch (IOException e) {
-            // It is gone already.
-        }
+        jvm.askToEnd();
     }
 
     /** Waits for the process to end, and ends it by force if it takes too long. */
-    void endWithin(Duration limit) throws InterruptedException {
-        if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-            kill();
+    void endWithin(Duration limit) {
+        jvm.endWithin(limit);
+    }
+
+    private void hear(String line) {
+        String[] words = line.split(" ", -1);
+        if (words.length == 4 && words[0].equals(DemoNode.READY)) {
+            Duration startTime = Duration.ofNanos(System.nanoTime() - beginNanos);
+            addresses.complete(new Addresses(words[1], URI.create(words[2]), words[3], startTime));
         }
     }
 
-    private static List<String> javaCommand() {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto"));
-        if (Runtime.version().feature() >= 24) {
-            command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-        }
-        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-        return command;
-    }
-
-    private static void read(
-            String name, Process process, Path log, long beginNanos, CompletableFuture<Addresses> addresses) {
-        try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
-            for (String line = output.readLine(); line != null; line = output.readLine()) {
-                String[] words = line.split(" ", -1);
-                if (words.length == 4 && words[0].equals(DemoNode.READY)) {
-                    Duration startTime = Duration.ofNanos(System.nanoTime() - beginNanos);
-                    addresses.complete(new Addresses(words[1], URI.create(words[2]), words[3], startTime));
-                }
-            }
-        } catch (IOException | UncheckedIOException e) {
-            // The process was killed while it was writing.
-        }
-        addresses.completeExceptionally(new IllegalStateException(name + " ended before it was up: " + lastLine(log)));
-    }
-
-    private static String lastLine(Path log) {
-        try {
-            List<String> lines = Files.readAllLines(log);
-            return lines.isEmpty() ? "it said nothing" : lines.get(lines.size() - 1) + " (all of it: " + log + ")";
-        } catch (IOException | UncheckedIOException e) {
-            return "see " + log;
+    private void neverUp(String name) {
+        if (!addresses.isDone()) {
+            String last = LogTail.of(log, 1);
+            String said = last.isEmpty() ? "it said nothing" : last + " (all of it: " + log + ")";
+            addresses.completeExceptionally(new IllegalStateException(name + " ended before it was up: " + said));
         }
     }
 }
