@@ -143,20 +143,14 @@ public final class Bench {
 
     private static String usage() {
         StringBuilder usage = new StringBuilder("usage: muster bench CASE [--quick] [OPTIONS]\n\n");
-        for (Case known : CASES) {
-            usage.append(String.format(Locale.ROOT, "  %-11s %s%n", known.name(), known.sentence()));
-        }
-        return usage.append(String.format(
-                        Locale.ROOT,
-                        "  %-11s %s%n",
-                        "all",
-                        "each of these in turn; with --quick a look whether all work"))
-                .append(String.format(
-                        Locale.ROOT,
-                        "  %-11s %s%n",
-                        "report",
-                        "puts what was found into docs/benchmark-results.md, with charts"))
+        CASES.forEach(known -> usage.append(row(known.name(), known.sentence())));
+        return usage.append(row("all", "each of these in turn; with --quick a look whether all work"))
+                .append(row("report", "puts what was found into docs/benchmark-results.md, with charts"))
                 .append("\nThe options are in docs/benchmarks.md.\n")
                 .toString();
+    }
+
+    private static String row(String name, String sentence) {
+        return String.format(Locale.ROOT, "  %-11s %s%n", name, sentence);
     }
 }

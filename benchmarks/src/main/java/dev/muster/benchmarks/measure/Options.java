@@ -2,7 +2,6 @@ package dev.muster.benchmarks.measure;
 
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +9,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** What the command line says about a run. What it does not say, each case decides. Immutable. */
 public final class Options {
@@ -36,17 +41,11 @@ public final class Options {
     private static final String QUICK = "--quick";
 
     private final Map<String, String> values;
-    private final Length length;
+    private final boolean isQuick;
 
-    /** How long a run may take. */
-    private enum Length {
-        FULL,
-        QUICK
-    }
-
-    private Options(Map<String, String> values, Length length) {
+    private Options(Map<String, String> values, boolean isQuick) {
         this.values = values;
-        this.length = length;
+        this.isQuick = isQuick;
     }
 
     /**
@@ -55,42 +54,38 @@ public final class Options {
      * @throws IllegalArgumentException with a sentence for the user when an option is unknown or has no value
      */
     public static Options parse(List<String> words) {
-        Map<String, String> values = new LinkedHashMap<>();
-        Length length = Length.FULL;
-        for (Iterator<String> left = words.iterator(); left.hasNext(); ) {
-            String word = left.next();
-            String name = word.startsWith("--") ? word.substring(2) : "";
-            if (word.equals(QUICK)) {
-                length = Length.QUICK;
-            } else if (!NAMES.contains(name)) {
-                throw new IllegalArgumentException("there is no option " + word + "; there are " + QUICK + ", --"
-                        + String.join(", --", new TreeSet<>(NAMES)));
-            } else if (!left.hasNext()) {
-                throw new IllegalArgumentException(word + " needs a value");
-            } else {
-                values.put(name, left.next());
-            }
+        CommandSpec command =
+                CommandSpec.create().addOption(OptionSpec.builder(QUICK).build());
+        NAMES.forEach(name -> command.addOption(
+                OptionSpec.builder("--" + name).type(String.class).build()));
+        try {
+            ParseResult given = new CommandLine(command)
+                    .setExpandAtFiles(false)
+                    .setOverwrittenOptionsAllowed(true)
+                    .parseArgs(words.toArray(String[]::new));
+            Map<String, String> values = new LinkedHashMap<>();
+            given.matchedOptions().stream()
+                    .filter(option -> option.type() == String.class)
+                    .forEach(option -> values.put(option.longestName().substring(2), option.getValue()));
+            return new Options(values, given.hasMatchedOption(QUICK));
+        } catch (UnmatchedArgumentException unknown) {
+            throw new IllegalArgumentException(
+                    "there is no option " + unknown.getUnmatched().get(0) + "; there are " + QUICK + ", --"
+                            + String.join(", --", new TreeSet<>(NAMES)),
+                    unknown);
+        } catch (ParameterException wrong) {
+            throw new IllegalArgumentException(wrong.getMessage(), wrong);
         }
-        return new Options(values, length);
     }
 
     /** The whole number given as {@code --name}, from 1 to {@code most}. */
     public int number(String name, Defaults defaults, int most) {
-        String text = values.getOrDefault(name, defaults.of(length));
-        if (!text.matches("[0-9]{1,9}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > most) {
-            throw new IllegalArgumentException("--" + name + " must be from 1 to " + most + ", was " + text);
-        }
-        return Integer.parseInt(text);
+        return number(name, text(name, defaults), most);
     }
 
     /** The whole numbers given as {@code --name a,b,c}, each from 1 to {@code most}. */
     public List<Integer> numbers(String name, Defaults defaults, int most) {
-        return list(name, defaults, text -> {
-            if (!text.matches("[0-9]{1,9}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > most) {
-                throw new IllegalArgumentException("--" + name + " must be from 1 to " + most + ", was " + text);
-            }
-            return Integer.parseInt(text);
-        });
+        return list(name, defaults, text -> number(name, text, most));
     }
 
     /** The words given as {@code --name a,b,c}, each one of {@code known}. */
@@ -111,7 +106,7 @@ public final class Options {
     /** What a run was asked for, as on the command line; where it is kept is left out. */
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder(length == Length.QUICK ? " " + QUICK : "");
+        StringBuilder text = new StringBuilder(isQuick ? " " + QUICK : "");
         values.forEach((name, value) -> {
             if (!name.equals("results")) {
                 text.append(" --").append(name).append(' ').append(value);
@@ -120,10 +115,19 @@ public final class Options {
         return text.toString().trim();
     }
 
+    private static int number(String name, String text, int most) {
+        if (!text.matches("[0-9]{1,9}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > most) {
+            throw new IllegalArgumentException("--" + name + " must be from 1 to " + most + ", was " + text);
+        }
+        return Integer.parseInt(text);
+    }
+
+    private String text(String name, Defaults defaults) {
+        return values.getOrDefault(name, isQuick ? defaults.quick() : defaults.full());
+    }
+
     private <T> List<T> list(String name, Defaults defaults, Function<String, T> read) {
-        return Arrays.stream(values.getOrDefault(name, defaults.of(length)).split(",", -1))
-                .map(read)
-                .toList();
+        return Arrays.stream(text(name, defaults).split(",", -1)).map(read).toList();
     }
 
     /**
@@ -136,10 +140,6 @@ public final class Options {
         /** The same for both. */
         public static Defaults always(String value) {
             return new Defaults(value, value);
-        }
-
-        private String of(Length length) {
-            return length == Length.FULL ? full : quick;
         }
     }
 }

@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.benchmarks.measure.Options.Defaults;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class OptionsTest {
     @Test
@@ -36,9 +40,19 @@ class OptionsTest {
     }
 
     @Test
+    void the_last_of_a_repeated_option_counts_and_an_at_sign_is_text(@TempDir Path folder) throws IOException {
+        String argument = "@" + Files.writeString(folder.resolve("file"), "other");
+
+        Options options = Options.parse(List.of("--rounds", "3", "--keys", argument, "--rounds", "4"));
+
+        assertThat(options).hasToString("--rounds 4 --keys " + argument);
+    }
+
+    @Test
     void a_wrong_command_line_is_refused_with_a_sentence() {
         assertThatThrownBy(() -> Options.parse(List.of("--speed", "11"))).hasMessageContaining("no option --speed");
-        assertThatThrownBy(() -> Options.parse(List.of("--rounds"))).hasMessageContaining("needs a value");
+        assertThatThrownBy(() -> Options.parse(List.of("--rounds")))
+                .hasMessageContaining("Missing required parameter for option '--rounds'");
         assertThatThrownBy(() -> Options.parse(List.of("--rounds", "0")).number("rounds", Defaults.always("8"), 100))
                 .hasMessage("--rounds must be from 1 to 100, was 0");
         assertThatThrownBy(() -> Options.parse(List.of("--keys", "all"))

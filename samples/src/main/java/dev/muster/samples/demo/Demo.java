@@ -37,14 +37,16 @@ public final class Demo {
      */
     public static void main(String[] arguments) throws Exception {
         long beginNanos = System.nanoTime();
-        DemoOptions options = options(List.of(arguments));
+        DemoOptions options = Arguments.readOrExit(new DemoOptions(), arguments);
         Path folder = Path.of(System.getProperty("muster.demo.folder", "samples/target/demo"))
                 .toAbsolutePath();
         try (FileChannel lock = lockFile(folder)) {
             if (!isLocked(lock)) {
-                complain("another demo runs on " + folder + ", and both would count in one journal; end it first", 2);
+                System.err.println("muster demo: another demo runs on " + folder
+                        + ", and both would count in one journal; end it first");
+                System.exit(2);
             }
-            if (options.data() == DemoOptions.Data.FRESH) {
+            if (options.isFresh) {
                 WorkFolder.delete(folder);
             }
             System.exit(run(folder, options, beginNanos));
@@ -52,26 +54,25 @@ public final class Demo {
     }
 
     private static int run(Path folder, DemoOptions options, long beginNanos) throws Exception {
-        boolean isScript = options.actor() == DemoOptions.Actor.SCRIPT;
-        if (options.store() == DemoStore.Choice.CASSANDRA) {
+        if (options.store == DemoStore.Choice.CASSANDRA) {
             OUT.println("  starting Cassandra");
         }
         DemoStore store;
         try {
-            store = DemoStore.open(options.store(), folder);
+            store = DemoStore.open(options.store, folder);
         } catch (IllegalStateException e) {
             System.err.println("muster demo: " + e.getMessage());
             return 1;
         }
-        DemoCluster cluster = new DemoCluster(folder, DemoNetwork.open(options.network()), store);
+        DemoCluster cluster = new DemoCluster(folder, DemoNetwork.open(options.network), store);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "demo-end"));
-        if (isScript) {
+        if (options.isScript) {
             limit(Script.LIMIT);
         }
         try {
             OUT.println("  starting three nodes");
             cluster.startThree().forEach(node -> OUT.println("  " + Script.describe(node)));
-            return isScript ? script(cluster, beginNanos) : new Demo(cluster).keys();
+            return options.isScript ? script(cluster, beginNanos) : new Demo(cluster).keys();
         } catch (IllegalStateException e) {
             System.err.println("muster demo: " + e.getMessage());
             return 1;
@@ -156,24 +157,6 @@ public final class Demo {
                 "demo-limit");
         thread.setDaemon(true);
         thread.start();
-    }
-
-    private static DemoOptions options(List<String> arguments) {
-        if (arguments.contains("--help")) {
-            OUT.println(DemoOptions.USAGE);
-            System.exit(0);
-        }
-        try {
-            return DemoOptions.parse(arguments);
-        } catch (IllegalArgumentException e) {
-            complain(String.valueOf(e.getMessage()), 2);
-            throw e;
-        }
-    }
-
-    private static void complain(String sentence, int exitCode) {
-        System.err.println("muster demo: " + sentence);
-        System.exit(exitCode);
     }
 
     private static FileChannel lockFile(Path folder) throws IOException {

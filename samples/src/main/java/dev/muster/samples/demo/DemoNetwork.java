@@ -40,21 +40,7 @@ final class DemoNetwork implements AutoCloseable {
         NFTABLES,
         PROXY,
         /** Plain loopback. */
-        NONE;
-
-        /**
-         * As it is written on a command line.
-         *
-         * @throws IllegalArgumentException if there is none; names those that are
-         */
-        static Choice named(String name) {
-            for (Choice choice : values()) {
-                if (choice.name().toLowerCase(Locale.ROOT).equals(name)) {
-                    return choice;
-                }
-            }
-            throw new IllegalArgumentException("--network wants auto, nftables, proxy or none, was '" + name + "'");
-        }
+        NONE
     }
 
     /** The best network of those wanted; plain loopback where the machine has none. */

@@ -7,7 +7,6 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.web.Routes;
 import dev.muster.samples.Counter;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -32,17 +31,17 @@ public final class DemoNode {
      * @throws InterruptedException if the main thread is interrupted while the node runs
      */
     public static void main(String[] arguments) throws InterruptedException {
-        NodeOptions options = options(List.of(arguments));
+        NodeOptions options = Arguments.readOrExit(new NodeOptions(), arguments);
         CountDownLatch end = new CountDownLatch(1);
         AtomicReference<@Nullable Node> running = new AtomicReference<>();
-        if (options.lifetime() == NodeOptions.Lifetime.WITH_PARENT) {
+        if (options.endsWithParent) {
             followParent(running, end);
         }
         AtomicReference<@Nullable DemoPages> served = new AtomicReference<>();
         Node node = builder(options, System.getenv())
                 .entity(Counter.class, Counter::new)
                 .web(options.webPort(System.getenv()), (Node started, Routes routes) -> {
-                    DemoPages pages = new DemoPages(started, options.name());
+                    DemoPages pages = new DemoPages(started, options.name);
                     pages.addTo(routes);
                     served.set(pages);
                 })
@@ -64,33 +63,19 @@ public final class DemoNode {
     /** What the command line does not say is left to the settings, but for the folder: that of the demo, if there is one. */
     private static Node.Builder builder(NodeOptions options, Map<String, String> environment) {
         Node.Builder builder = Node.named("demo");
-        if (options.port() != null) {
-            builder.port(options.port());
+        if (options.port != null) {
+            builder.port(options.port);
         }
-        if (options.seeds() != null) {
-            builder.seeds(options.seeds().toArray(String[]::new));
+        if (options.seeds != null) {
+            builder.seeds(options.seeds.toArray(String[]::new));
         }
         String demo = System.getProperty("muster.demo.folder");
-        if (options.data() != null) {
-            builder.data(options.data());
+        if (options.data != null) {
+            builder.data(options.data);
         } else if (demo != null && !environment.containsKey("MUSTER_DATA")) {
             builder.data(Path.of(demo, "data"));
         }
         return builder;
-    }
-
-    private static NodeOptions options(List<String> arguments) {
-        if (arguments.contains("--help")) {
-            System.out.println(NodeOptions.USAGE);
-            System.exit(0);
-        }
-        try {
-            return NodeOptions.parse(arguments);
-        } catch (IllegalArgumentException e) {
-            System.err.println("muster node: " + e.getMessage());
-            System.exit(2);
-            throw e;
-        }
     }
 
     /**

@@ -55,11 +55,11 @@ final class DemoPages implements AutoCloseable {
         routes.resource("/demo.css", "demo/demo.css");
         routes.resource("/demo.js", "demo/demo.js");
         routes.resource("/favicon.svg", "demo/favicon.svg");
-        routes.get("/api/state", request -> WebResponse.json(state().toJson()));
+        routes.get("/api/state", request -> WebResponse.json(DemoState.toJson(state())));
         routes.get("/api/visits", request -> visits(new Counter.Get()));
         routes.post("/api/visits", request -> visits(new Counter.Add(1)));
         routes.post("/api/clicks", request -> click());
-        routes.events("/api/events", () -> state().toJson(), this::welcome);
+        routes.events("/api/events", () -> DemoState.toJson(state()), this::welcome);
     }
 
     /** Tells the other nodes how this one is called and where its page is. */
@@ -83,7 +83,7 @@ final class DemoPages implements AutoCloseable {
                     .toCompletableFuture()
                     .join();
             watch.heard(total);
-            return WebResponse.json("{\"total\":" + total + "}");
+            return WebResponse.json(DemoState.toJson(new DemoState.Total(total)));
         } catch (CompletionException e) {
             if (e.getCause() instanceof EntityException) {
                 return WebResponse.problem(
@@ -97,7 +97,7 @@ final class DemoPages implements AutoCloseable {
 
     private WebResponse click() {
         clicks.increment();
-        return WebResponse.json("{\"total\":" + clicks.value() + "}");
+        return WebResponse.json(DemoState.toJson(new DemoState.Total(clicks.value())));
     }
 
     private AutoCloseable welcome(WebRequest request) {

@@ -69,6 +69,9 @@ record DemoState(
      */
     record Happening(long sequence, String at, String kind, String text) {}
 
+    /** What a node answers to a click, or when asked for one counter. */
+    record Total(long total) {}
+
     /** The member of that name, if there is one. */
     Optional<MemberView> member(String name) {
         return members.stream().filter(member -> member.name().equals(name)).findFirst();
@@ -82,11 +85,12 @@ record DemoState(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    String toJson() {
+    /** A state or a total as JSON, in one line. */
+    static String toJson(Record value) {
         try {
-            return MAPPER.writeValueAsString(this);
+            return MAPPER.writeValueAsString(value);
         } catch (JsonProcessingException e) {
-            throw new UncheckedIOException("cannot write the state", e);
+            throw new UncheckedIOException("cannot write " + value, e);
         }
     }
 
@@ -95,11 +99,11 @@ record DemoState(
      *
      * @throws UncheckedIOException if the text is something else
      */
-    static DemoState fromJson(String json) {
+    static <T> T fromJson(String json, Class<T> type) {
         try {
-            return MAPPER.readValue(json, DemoState.class);
+            return MAPPER.readValue(json, type);
         } catch (JsonProcessingException e) {
-            throw new UncheckedIOException("not a state: " + json, e);
+            throw new UncheckedIOException("not a " + type.getSimpleName() + ": " + json, e);
         }
     }
 }

@@ -5,7 +5,6 @@ import dev.muster.harness.Output;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
 /** Where the nodes of a demo keep what entities store. Closing it ends what was started for it. */
@@ -22,15 +21,7 @@ interface DemoStore extends AutoCloseable {
     /** Kinds of stores. */
     enum Choice {
         SQLITE,
-        CASSANDRA;
-
-        static Choice named(String name) {
-            return switch (name.toLowerCase(Locale.ROOT)) {
-                case "sqlite" -> SQLITE;
-                case "cassandra" -> CASSANDRA;
-                default -> throw new IllegalArgumentException("--store wants sqlite or cassandra, was '" + name + "'");
-            };
-        }
+        CASSANDRA
     }
 
     /**

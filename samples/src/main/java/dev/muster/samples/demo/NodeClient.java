@@ -12,13 +12,10 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Speaks to the page of one node as a browser would. Thread safe. */
 final class NodeClient {
     private static final Duration PATIENCE = Duration.ofSeconds(12);
-    private static final Pattern TOTAL = Pattern.compile("\\{\"total\":(-?[0-9]+)}");
 
     private final HttpClient http;
     private final URI page;
@@ -54,12 +51,13 @@ final class NodeClient {
 
     /** The entity counter, asked through this node. */
     Optional<Long> visits() throws InterruptedException {
-        return get("/api/visits").map(TOTAL::matcher).filter(Matcher::matches).map(m -> Long.valueOf(m.group(1)));
+        return get("/api/visits")
+                .map(json -> DemoState.fromJson(json, DemoState.Total.class).total());
     }
 
     /** What the node's page shows. */
     Optional<DemoState> state() throws InterruptedException {
-        return get("/api/state").map(DemoState::fromJson);
+        return get("/api/state").map(json -> DemoState.fromJson(json, DemoState.class));
     }
 
     /**

@@ -18,19 +18,21 @@ class DemoStateTest {
 
     @Test
     void what_is_written_can_be_read() {
-        assertThat(DemoState.fromJson(STATE.toJson())).isEqualTo(STATE);
+        assertThat(DemoState.fromJson(DemoState.toJson(STATE), DemoState.class)).isEqualTo(STATE);
     }
 
     @Test
     void the_document_has_the_names_that_the_page_reads() {
-        assertThat(STATE.toJson())
+        assertThat(DemoState.toJson(STATE))
                 .contains("\"visits\":{\"total\":7,\"owner\":\"n2\",\"answering\":true}", "\"clicks\":3")
                 .contains("\"web\":\"http://127.0.0.1:2\"", "\"reachable\":true", "\"tab\":\"s\"")
                 .doesNotContain("\n");
+        assertThat(DemoState.toJson(new DemoState.Total(-7))).isEqualTo("{\"total\":-7}");
     }
 
     @Test
     void something_else_is_refused() {
-        assertThatThrownBy(() -> DemoState.fromJson("<html>")).isInstanceOf(UncheckedIOException.class);
+        assertThatThrownBy(() -> DemoState.fromJson("<html>", DemoState.class))
+                .isInstanceOf(UncheckedIOException.class);
     }
 }

@@ -3,17 +3,21 @@ package dev.muster.samples.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeOptionsTest {
     @Test
     void all_options_are_read() {
-        NodeOptions options = NodeOptions.parse(List.of(
+        NodeOptions options = Arguments.read(
+                new NodeOptions(),
                 "--name",
                 "n1",
                 "--port",
@@ -23,31 +27,40 @@ class NodeOptionsTest {
                 "--web",
                 "8080",
                 "--data",
-                "d"));
+                "d");
 
         assertThat(options)
-                .isEqualTo(new NodeOptions(
-                        "n1",
-                        17355,
-                        List.of("127.0.0.1:1", "127.0.0.1:2"),
-                        8080,
-                        Path.of("d"),
-                        NodeOptions.Lifetime.UNTIL_SIGNAL));
+                .extracting("name", "port", "seeds", "web", "data", "endsWithParent")
+                .containsExactly("n1", 17355, List.of("127.0.0.1:1", "127.0.0.1:2"), 8080, Path.of("d"), false);
     }
 
     @Test
     void the_last_of_a_repeated_option_counts() {
-        assertThat(NodeOptions.parse(List.of("--data", "a", "--data", "b")).data())
+        assertThat(Arguments.read(new NodeOptions(), "--data", "a", "--data", "b").data)
                 .isEqualTo(Path.of("b"));
     }
 
     @Test
     void what_the_command_line_does_not_say_is_left_to_the_settings() {
-        NodeOptions options = NodeOptions.parse(List.of("--name", "n1"));
+        NodeOptions options = Arguments.read(new NodeOptions(), "--name", "n1");
 
-        assertThat(options).isEqualTo(new NodeOptions("n1", null, null, null, null, NodeOptions.Lifetime.UNTIL_SIGNAL));
+        assertThat(options)
+                .extracting("name", "port", "seeds", "web", "data", "endsWithParent")
+                .containsExactly("n1", null, null, null, null, false);
         assertThat(options.webPort(Map.of("MUSTER_WEB_PORT", "8080"))).isEqualTo(8080);
         assertThat(options.webPort(Map.of())).isZero();
+    }
+
+    @Test
+    void no_seeds_are_said_by_an_empty_value() {
+        assertThat(Arguments.read(new NodeOptions(), "--seeds", "").seeds).isEmpty();
+    }
+
+    @Test
+    void an_argument_that_begins_with_an_at_sign_is_text(@TempDir Path folder) throws IOException {
+        String argument = "@" + Files.writeString(folder.resolve("file"), "other");
+
+        assertThat(Arguments.read(new NodeOptions(), "--data", argument).data).isEqualTo(Path.of(argument));
     }
 
     @ParameterizedTest
@@ -57,13 +70,13 @@ class NodeOptionsTest {
                 "--port 65536  | --port wants a port between 0 and 65535, was '65536'",
                 "--web x       | --web wants a port between 0 and 65535, was 'x'",
                 "--name a/b    | --name wants 1 to 32 letters, digits, dots or dashes, was 'a/b'",
-                "--seeds       | --seeds wants a value",
-                "--colour red  | unknown option '--colour'",
+                "--seeds       | Missing required parameter for option '--seeds'",
+                "--colour red  | Unknown options: '--colour'",
             })
     void nonsense_is_refused_with_its_reason(String line, String reason) {
-        List<String> arguments = List.of(line.split(" ", -1));
+        String[] arguments = line.split(" ", -1);
 
-        assertThatThrownBy(() -> NodeOptions.parse(arguments))
+        assertThatThrownBy(() -> Arguments.read(new NodeOptions(), arguments))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(reason);
     }
