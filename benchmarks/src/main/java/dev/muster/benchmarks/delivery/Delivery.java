@@ -32,12 +32,11 @@ public final class Delivery {
         sheet.columns(ways);
         for (int entities : options.numbers("entities", Defaults.always("1000"), 1_000_000)) {
             try (WorkFolder folder = WorkFolder.temporary("muster-bench");
-                    Child node = Child.start(
-                                    "delivery",
-                                    DeliveryNode.class,
-                                    Crew.FLAGS,
-                                    Words.none().with("data", folder.path()))
-                            .awaitReady()) {
+                    Child node = Child.ready(
+                            "delivery",
+                            DeliveryNode.class,
+                            Crew.FLAGS,
+                            Words.none().with("data", folder.path()))) {
                 for (int round = -warmUps; round < rounds; round++) {
                     String cell = entities + " entities";
                     sheet.progress(cell + ", round " + round);

@@ -23,9 +23,8 @@ public final class Growth {
         List<Integer> sizes = List.of(most, Math.max(1, most / 10));
         Crew.describeMachine(sheet);
         sheet.columns(sizes.stream().map(String::valueOf).toList());
-        try (Child node = Child.start(
-                        "growth", GrowthNode.class, Crew.FLAGS, Words.none().with("elements", most))
-                .awaitReady()) {
+        try (Child node =
+                Child.ready("growth", GrowthNode.class, Crew.FLAGS, Words.none().with("elements", most))) {
             for (int round = 0; round < warmUps + rounds; round++) {
                 sheet.progress("round " + (round - warmUps));
                 for (int size : Turns.order(sizes, round)) {

@@ -27,9 +27,8 @@ public final class Hot {
         Crew.describeMachine(sheet);
         sheet.columns(SUBJECTS);
         try (WorkFolder folder = WorkFolder.temporary("muster-hot");
-                Child nodes = Child.start(
-                                "hot", HotNodes.class, Crew.FLAGS, Words.none().with("data", folder.path()))
-                        .awaitReady()) {
+                Child nodes = Child.ready(
+                        "hot", HotNodes.class, Crew.FLAGS, Words.none().with("data", folder.path()))) {
             for (String subject : SUBJECTS) {
                 add(nodes, subject, Math.min(PRACTICE, Collections.max(sizes)));
             }

@@ -49,9 +49,7 @@ public final class Journals {
         try (CassandraServer server = CassandraServer.start(folder, 0)) {
             for (String name : names) {
                 Words words = Words.none().with("subject", name).with("server", server.address());
-                subjects.add(new Subject(
-                        name,
-                        Child.start(name, JournalNode.class, Crew.FLAGS, words).awaitReady()));
+                subjects.add(new Subject(name, Child.ready(name, JournalNode.class, Crew.FLAGS, words)));
             }
             Journals journals = new Journals(options, sheet);
             for (int entities : options.numbers("entities", new Defaults("1,100", "10"), 10_000)) {

@@ -29,12 +29,11 @@ public final class Observing {
         sheet.columns(subjects);
         for (String mode : options.words("modes", Defaults.always(String.join(",", MODES)), MODES)) {
             try (WorkFolder folder = WorkFolder.temporary("muster-bench");
-                    Child nodes = Child.start(
-                                    "observation",
-                                    ObservedNodes.class,
-                                    Crew.FLAGS,
-                                    Words.none().with("data", folder.path()).with("mode", mode))
-                            .awaitReady()) {
+                    Child nodes = Child.ready(
+                            "observation",
+                            ObservedNodes.class,
+                            Crew.FLAGS,
+                            Words.none().with("data", folder.path()).with("mode", mode))) {
                 for (int round = -warmUps; round < rounds; round++) {
                     sheet.progress(mode + ", round " + round);
                     for (String subject : Turns.order(subjects, round + warmUps)) {

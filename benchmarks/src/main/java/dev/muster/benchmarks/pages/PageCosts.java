@@ -96,7 +96,7 @@ public final class PageCosts {
     }
 
     private static Child start(String name, Words plan) throws IOException, InterruptedException {
-        return Child.start(name, WatchedNodes.class, FLAGS, plan).awaitReady();
+        return Child.ready(name, WatchedNodes.class, FLAGS, plan);
     }
 
     /** Every second watcher has the token. */

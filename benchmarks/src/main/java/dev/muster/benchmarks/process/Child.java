@@ -39,10 +39,17 @@ public final class Child implements AutoCloseable {
         return new Child(name, command);
     }
 
+    /** Starts a child and waits until it is ready. */
+    public static Child ready(String name, Class<?> main, List<String> flags, Words words)
+            throws IOException, InterruptedException {
+        Child child = start(name, main, flags, words);
+        child.awaitReady();
+        return child;
+    }
+
     /** Waits until the child is ready. */
-    public Child awaitReady() throws InterruptedException {
+    public void awaitReady() throws InterruptedException {
         await(Commands.READY, READY_WITHIN);
-        return this;
     }
 
     /** Has the child do something and returns what it found. */

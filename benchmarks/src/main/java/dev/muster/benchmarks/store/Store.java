@@ -141,8 +141,7 @@ public final class Store {
                 flags.add("-Dmuster.persistence.sqlite.synchronous=" + subject.toUpperCase(Locale.ROOT));
                 Words words = Words.none().with("data", site.folder).with("use", use);
                 for (int index = 0; index < nodes; index++) {
-                    site.children.add(Child.start(subject + " " + index, StoreNode.class, flags, words)
-                            .awaitReady());
+                    site.children.add(Child.ready(subject + " " + index, StoreNode.class, flags, words));
                 }
                 return site;
             } catch (IOException | InterruptedException | RuntimeException failed) {
