@@ -7,7 +7,7 @@ import dev.muster.crdt.keyspace.Store;
 import dev.muster.crdt.keyspace.Watching;
 import dev.muster.crdt.keyspace.WeakValues;
 import dev.muster.crdt.replication.MembershipFollower;
-import dev.muster.crdt.replication.Roster;
+import dev.muster.crdt.replication.KnownMembers;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
@@ -39,7 +39,7 @@ public final class Topics implements MembershipFollower {
     /** Only the actor uses it. */
     private final Visibility visibility;
 
-    private volatile Roster roster = Roster.EMPTY;
+    private volatile KnownMembers known = KnownMembers.EMPTY;
 
     /** Our own entries are shown from the start, whatever the membership has told us yet. */
     private volatile Set<NodeId> shown;
@@ -104,13 +104,13 @@ public final class Topics implements MembershipFollower {
 
     /** Whether the node was a member and never will be again. */
     public boolean isGone(NodeId node) {
-        return roster.gone().contains(node);
+        return known.gone().contains(node);
     }
 
     /** Called serially with each membership event. */
     @Override
     public void changed(long nowNanos, MembershipEvent event) {
-        roster = roster.after(event);
+        known = known.after(event);
         visibility.changed(nowNanos, event);
         tick(nowNanos);
     }
@@ -119,7 +119,7 @@ public final class Topics implements MembershipFollower {
     @Override
     public void tick(long nowNanos) {
         alarms.ring();
-        Set<NodeId> next = visibility.shown(nowNanos, roster.present());
+        Set<NodeId> next = visibility.shown(nowNanos, known.present());
         next.add(self);
         if (!next.equals(shown)) {
             shown = Collections.unmodifiableSet(next);

@@ -74,7 +74,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private final Promises promises = new Promises();
     private final Surroundings surroundings;
 
-    private Roster roster = Roster.EMPTY;
+    private KnownMembers known = KnownMembers.EMPTY;
 
     /**
      * What the actor has of its node beside the data.
@@ -225,8 +225,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> flush() {
-        if (surroundings.roles.haveArrived(roster.present())) {
-            replicator.members(System.nanoTime(), surroundings.roles.of(roster.present()));
+        if (surroundings.roles.haveArrived(known.present())) {
+            replicator.members(System.nanoTime(), surroundings.roles.of(known.present()));
         }
         surroundings.presence.tick(System.nanoTime());
         store.flush(replicator::written);
@@ -323,11 +323,11 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> membersChanged(MembershipEvent event) {
-        roster = roster.after(event);
-        replicator.members(System.nanoTime(), surroundings.roles.of(roster.present()));
-        peers.keySet().retainAll(roster.present());
+        known = known.after(event);
+        replicator.members(System.nanoTime(), surroundings.roles.of(known.present()));
+        peers.keySet().retainAll(known.present());
         members.clear();
-        roster.present().forEach(node -> members.put(node.uid(), node));
+        known.present().forEach(node -> members.put(node.uid(), node));
         surroundings.presence.changed(System.nanoTime(), event);
         return this;
     }

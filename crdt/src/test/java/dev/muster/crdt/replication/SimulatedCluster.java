@@ -94,7 +94,7 @@ public final class SimulatedCluster {
             all.add(node.id);
         }
         for (Node node : nodes.values()) {
-            node.roster = new Roster(all, Set.of());
+            node.known = new KnownMembers(all, Set.of());
             node.hears(new MembershipEvent.Up(node.id));
             run(node);
         }
@@ -177,7 +177,7 @@ public final class SimulatedCluster {
         final Topics topics;
         public final Replicator replicator;
         long ownSentBytes;
-        private Roster roster = Roster.EMPTY;
+        private KnownMembers known = KnownMembers.EMPTY;
 
         Node(NodeId id) {
             this.id = id;
@@ -190,9 +190,9 @@ public final class SimulatedCluster {
         }
 
         void hears(MembershipEvent event) {
-            roster = roster.after(event);
+            known = known.after(event);
             SortedMap<NodeId, Abilities> members = new TreeMap<>();
-            roster.present().forEach(node -> members.put(node, abilitiesOf.get(node)));
+            known.present().forEach(node -> members.put(node, abilitiesOf.get(node)));
             replicator.members(network.nowNanos(), members);
             topics.changed(network.nowNanos(), event);
         }

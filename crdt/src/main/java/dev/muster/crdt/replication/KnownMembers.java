@@ -15,12 +15,12 @@ import java.util.TreeSet;
  * @param present joined and not gone
  * @param gone the latest to go, at most {@value #REMEMBERED}; late data of theirs is removed on sight
  */
-public record Roster(SortedSet<NodeId> present, Set<NodeId> gone) {
+public record KnownMembers(SortedSet<NodeId> present, Set<NodeId> gone) {
     static final int REMEMBERED = 1024;
 
-    public static final Roster EMPTY = new Roster(Collections.emptySortedSet(), Set.of());
+    public static final KnownMembers EMPTY = new KnownMembers(Collections.emptySortedSet(), Set.of());
 
-    public Roster after(MembershipEvent event) {
+    public KnownMembers after(MembershipEvent event) {
         boolean isGone = event instanceof MembershipEvent.Downed || event instanceof MembershipEvent.Removed;
         if (isGone ? gone.contains(event.node()) : present.contains(event.node())) {
             return this;
@@ -36,6 +36,6 @@ public record Roster(SortedSet<NodeId> present, Set<NodeId> gone) {
         } else if (!gone.contains(event.node())) {
             nextPresent.add(event.node());
         }
-        return new Roster(Collections.unmodifiableSortedSet(nextPresent), Collections.unmodifiableSet(nextGone));
+        return new KnownMembers(Collections.unmodifiableSortedSet(nextPresent), Collections.unmodifiableSet(nextGone));
     }
 }
