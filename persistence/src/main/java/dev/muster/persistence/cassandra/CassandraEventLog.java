@@ -7,8 +7,12 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.EventIndex.Told;
 import dev.muster.persistence.cassandra.FencedLog.Fencing;
+import dev.muster.persistence.cassandra.index.Clock;
+import dev.muster.persistence.cassandra.index.EventIndex;
+import dev.muster.persistence.cassandra.index.EventIndex.Told;
+import dev.muster.persistence.cassandra.index.Follower;
+import dev.muster.persistence.cassandra.index.LogPlace;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -103,7 +107,11 @@ public final class CassandraEventLog implements EventLog {
         if (deletedTo >= told.first()) {
             long last = Math.min(deletedTo, told.last());
             events.add(new EntityEvent<>(
-                    told.persistenceId(), last, Instant.ofEpochSecond(told.second()), told.offset(store, last), null));
+                    told.persistenceId(),
+                    last,
+                    Instant.ofEpochSecond(told.second()),
+                    told.offset(store.identity(), last),
+                    null));
         }
         for (PersistentRepr event : found) {
             if (event.sequenceNr() > deletedTo) {
@@ -111,7 +119,7 @@ public final class CassandraEventLog implements EventLog {
                         told.persistenceId(),
                         event.sequenceNr(),
                         Instant.ofEpochMilli(event.timestamp()),
-                        told.offset(store, event.sequenceNr()),
+                        told.offset(store.identity(), event.sequenceNr()),
                         event.payload()));
             }
         }

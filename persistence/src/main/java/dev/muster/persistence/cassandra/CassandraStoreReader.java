@@ -4,9 +4,12 @@ import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.EventIndex.Told;
 import dev.muster.persistence.cassandra.FencedLog.Fencing;
 import dev.muster.persistence.cassandra.FencedLog.Tail;
+import dev.muster.persistence.cassandra.index.Clock;
+import dev.muster.persistence.cassandra.index.EventIndex.Told;
+import dev.muster.persistence.cassandra.index.Follower;
+import dev.muster.persistence.cassandra.index.LogPlace;
 import dev.muster.persistence.reading.StoreReader;
 import java.time.Duration;
 import java.time.Instant;
@@ -117,7 +120,7 @@ public final class CassandraStoreReader extends StoreReader {
                 if (isAfter(told, start)) {
                     events.addAll(await(log.read(store, told)));
                     if (events.size() >= PAGE_EVENTS || System.nanoTime() - endNanos >= 0) {
-                        return new Page(since(start, events), told.offset(store, told.last()), true);
+                        return new Page(since(start, events), told.offset(store.identity(), told.last()), true);
                     }
                 }
             }

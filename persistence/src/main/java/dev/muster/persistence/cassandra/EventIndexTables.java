@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.cassandra.index.EventIndex;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.EventIndex.Told;
+import dev.muster.persistence.cassandra.index.EventIndex.Told;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * Follows the {@link EventIndex} of a type, second after second. It closes the seconds that are over by its own clock,
  * and waits until every writer has learnt of that or has finished its entry.
  */
-final class Follower {
+public final class Follower {
     /** Longer than an answer about closed seconds counts, also where a clock runs fast. */
     static final Duration UNTIL_KNOWN = IndexWriter.VALID.plusMillis(50);
 
@@ -27,7 +27,7 @@ final class Follower {
     private final String type;
     private final Slices slices;
 
-    Follower(EventIndex index, Clock clock, String type, Slices slices) {
+    public Follower(EventIndex index, Clock clock, String type, Slices slices) {
         this.index = index;
         this.clock = clock;
         this.type = type;
@@ -41,18 +41,18 @@ final class Follower {
      * @param closed the last one that this reader has closed
      * @param offsetNanos what the time is, after {@link Clock#nanos}: of all clocks the one that is furthest ahead counts
      */
-    record Place(long next, long closed, long offsetNanos) {}
+    public record Place(long next, long closed, long offsetNanos) {}
 
     /** Where to go on, and what was found on the way. */
-    record Step(Place place, List<Told> told) {}
+    public record Step(Place place, List<Told> told) {}
 
     /** Before the first step. */
-    Place from(long second) {
+    public Place from(long second) {
         return new Place(second, second - 1, offset(Math.max(clock.millis(), second * 1000)));
     }
 
     /** Reads the next second that has entries, or waits for a while. */
-    CompletableFuture<Step> next(Place at) {
+    public CompletableFuture<Step> next(Place at) {
         if (at.next() <= at.closed()) {
             return read(at);
         }

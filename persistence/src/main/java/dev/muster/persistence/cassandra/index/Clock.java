@@ -1,11 +1,11 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** The time of one node. */
-interface Clock {
+public interface Clock {
     /** That of the machine. */
     Clock SYSTEM = new Clock() {
         @Override

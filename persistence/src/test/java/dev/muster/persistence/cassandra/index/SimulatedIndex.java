@@ -1,4 +1,4 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import dev.muster.persistence.Slices;
 import java.time.Duration;

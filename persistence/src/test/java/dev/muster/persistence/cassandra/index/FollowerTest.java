@@ -1,10 +1,10 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.EventIndex.Told;
+import dev.muster.persistence.cassandra.index.EventIndex.Told;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

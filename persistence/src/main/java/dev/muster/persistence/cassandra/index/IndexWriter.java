@@ -1,8 +1,8 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.muster.persistence.cassandra.EventIndex.Told;
+import dev.muster.persistence.cassandra.index.EventIndex.Told;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Not each write asks whether its second is open: an answer counts for {@link #VALID}, as whoever closes a second waits longer than that
  * before reading it.
  */
-final class IndexWriter {
+public final class IndexWriter {
     /** For how long the answer to which second is closed may be used. */
     static final Duration VALID = Duration.ofMillis(200);
 
@@ -23,7 +23,7 @@ final class IndexWriter {
     private final Clock clock;
     private final Map<String, Look> looks = new ConcurrentHashMap<>();
 
-    IndexWriter(EventIndex index, Clock clock) {
+    public IndexWriter(EventIndex index, Clock clock) {
         this.index = index;
         this.clock = clock;
     }
@@ -48,7 +48,8 @@ final class IndexWriter {
      * Indexes events with consecutive numbers, the last ones of their id, while {@code storing} stores them; done when
      * both are.
      */
-    CompletableFuture<Boolean> tell(WriteClock writeClock, long first, long last, CompletableFuture<Boolean> storing) {
+    public CompletableFuture<Boolean> tell(
+            WriteClock writeClock, long first, long last, CompletableFuture<Boolean> storing) {
         return tell(writeClock, first, last, storing, 0);
     }
 

@@ -1,9 +1,10 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -12,22 +13,22 @@ import java.util.concurrent.CompletableFuture;
  * finds there, and a writer whose second was closed too early writes its entry again in a later one. So the clocks of
  * nodes may differ. ADR 15 has the argument in full.
  */
-interface EventIndex {
+public interface EventIndex {
     /** An entry: events that one entity stored together, and the second under which they are listed. */
     record Told(long second, String persistenceId, long first, long last) {
         /** The order within a second. */
-        static final Comparator<Told> ORDER =
+        public static final Comparator<Told> ORDER =
                 Comparator.comparing(Told::persistenceId).thenComparing(Told::first);
 
-        boolean isBefore(LogPlace place) {
+        public boolean isBefore(LogPlace place) {
             return second == place.second() && persistenceId.compareTo(place.persistenceId()) < 0;
         }
 
-        EventOffset offset(StoreIdentity store, long sequenceNr) {
-            return new LogPlace(store.identity(), second, persistenceId, sequenceNr).offset();
+        public EventOffset offset(UUID store, long sequenceNr) {
+            return new LogPlace(store, second, persistenceId, sequenceNr).offset();
         }
 
-        String type() {
+        public String type() {
             return typeOf(persistenceId);
         }
     }

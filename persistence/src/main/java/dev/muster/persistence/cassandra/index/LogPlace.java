@@ -1,4 +1,4 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
  * @param persistenceId whose event it was; empty before the first
  * @param sequenceNr which event it was
  */
-record LogPlace(UUID store, long second, String persistenceId, long sequenceNr) {
+public record LogPlace(UUID store, long second, String persistenceId, long sequenceNr) {
     private static final Pattern TEXT = Pattern.compile("([0-9]{1,18})/([0-9]{1,18})@([0-9a-f-]{36})/(\\S*)");
 
-    static LogPlace of(EventOffset offset) {
+    public static LogPlace of(EventOffset offset) {
         Matcher text = TEXT.matcher(offset.text());
         if (!text.matches()) {
             throw new IllegalArgumentException("The text [" + offset.text() + "] is no offset of a Cassandra store.");
@@ -31,7 +31,7 @@ record LogPlace(UUID store, long second, String persistenceId, long sequenceNr) 
                 Long.parseLong(text.group(2)));
     }
 
-    EventOffset offset() {
+    public EventOffset offset() {
         return new EventOffset(second + "/" + sequenceNr + "@" + store + "/" + URLEncoder.encode(persistenceId, UTF_8));
     }
 }

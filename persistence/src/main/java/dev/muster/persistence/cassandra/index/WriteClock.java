@@ -1,19 +1,19 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 /**
  * Keeps the writes of one persistence id in order: each has a later time than the one before, also across owners, and
  * stands in no earlier second of the {@link EventIndex}. Thread safe.
  */
-final class WriteClock {
+public final class WriteClock {
     private final String persistenceId;
     private long lastMillis;
     private long lastSecond;
 
-    WriteClock(String persistenceId) {
+    public WriteClock(String persistenceId) {
         this.persistenceId = persistenceId;
     }
 
-    String persistenceId() {
+    public String persistenceId() {
         return persistenceId;
     }
 
@@ -22,13 +22,13 @@ final class WriteClock {
     }
 
     /** The time of the next write. */
-    synchronized long nextMillis(long nowMillis) {
+    public synchronized long nextMillis(long nowMillis) {
         lastMillis = Math.max(Math.max(lastMillis + 1, nowMillis), lastSecond * 1000);
         return lastMillis;
     }
 
     /** Another owner has written up to this time. */
-    synchronized void goOnFrom(long millis) {
+    public synchronized void goOnFrom(long millis) {
         lastMillis = Math.max(lastMillis, millis);
     }
 

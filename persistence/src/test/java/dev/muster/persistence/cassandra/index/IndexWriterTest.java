@@ -1,4 +1,4 @@
-package dev.muster.persistence.cassandra;
+package dev.muster.persistence.cassandra.index;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
