@@ -15,7 +15,6 @@ import dev.muster.persistence.cassandra.index.WriteClock;
 import dev.muster.persistence.plugin.EncodedEvent;
 import dev.muster.persistence.plugin.EncodedWrites;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
-import dev.muster.persistence.plugin.ScalaFutures;
 import dev.muster.persistence.plugin.Stages;
 import dev.muster.persistence.plugin.Writers;
 import java.util.List;
@@ -73,8 +72,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-        return ScalaFutures.of(counted(own(persistenceId).log().thenCompose(log -> log.delete(toSequenceNr)), 0)
-                .<@Nullable Void>thenApply(deleted -> null));
+        return Stages.doneForPekko(counted(own(persistenceId).log().thenCompose(log -> log.delete(toSequenceNr)), 0));
     }
 
     @Override
@@ -94,13 +92,13 @@ public final class CassandraJournal extends AsyncWriteJournal {
                             .thenCompose(newest -> log.partitionWith(from))
                             .thenCompose(first -> replay.run(first, tail.number(), from, toSequenceNr));
                 });
-        return ScalaFutures.of(replayed.<@Nullable Void>thenApply(done -> null));
+        return Stages.doneForPekko(replayed);
     }
 
     @Override
     public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
         OwnLog own = logs.begin(sender(), persistenceId);
-        return ScalaFutures.of(own.log()
+        return Stages.forPekko(own.log()
                 .thenCompose(log -> log.takeFence(fromSequenceNr)
                         .thenCompose(highest -> isTold(persistenceId)
                                 ? tellAgain(own.writeClock(), log).thenApply(told -> highest)

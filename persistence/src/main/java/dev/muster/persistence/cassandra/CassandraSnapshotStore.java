@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.ScalaFutures;
+import dev.muster.persistence.plugin.Stages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +44,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return ScalaFutures.of(session.bind(SNAPSHOTS, range(persistenceId, criteria))
+        return Stages.forPekko(session.bind(SNAPSHOTS, range(persistenceId, criteria))
                 .thenCompose(query -> session.read(query.setPageSize(1)))
                 .thenComposeAsync(newest -> firstIn(newest, persistenceId, criteria), session.executor()));
     }
@@ -60,14 +60,14 @@ public final class CassandraSnapshotStore extends SnapshotStore {
                 metadata.metadata().isEmpty()
                         ? Encoded.ABSENT
                         : Encoded.of(serialization, metadata.metadata().get()));
-        return done(session.bind(SAVE, values.toArray()).thenCompose(session::execute));
+        return Stages.doneForPekko(session.bind(SAVE, values.toArray()).thenCompose(session::execute));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
         long time = metadata.timestamp();
-        return done(delete(
+        return Stages.doneForPekko(delete(
                 metadata.persistenceId(),
                 time == 0
                         ? new SnapshotSelectionCriteria(metadata.sequenceNr(), Long.MAX_VALUE, metadata.sequenceNr(), 0)
@@ -77,7 +77,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return done(delete(persistenceId, criteria));
+        return Stages.doneForPekko(delete(persistenceId, criteria));
     }
 
     /** The newest one that was taken at the right time. A page holds one snapshot, as they may be large. */
@@ -142,9 +142,5 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     private static boolean isAtTime(Row row, SnapshotSelectionCriteria criteria) {
         long time = row.getLong("timestamp");
         return time >= criteria.minTimestamp() && time <= criteria.maxTimestamp();
-    }
-
-    private static Future<@Nullable Void> done(CompletableFuture<?> write) {
-        return ScalaFutures.of(write.<@Nullable Void>thenApply(outcome -> null));
     }
 }

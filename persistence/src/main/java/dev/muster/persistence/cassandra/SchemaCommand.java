@@ -67,9 +67,9 @@ public final class SchemaCommand {
     }
 
     private static String apply(CassandraSettings settings, int copies) {
-        try (CqlSession session = Probes.await(Sessions.open(settings.driver()))) {
+        try (CqlSession session = Sessions.await(Sessions.open(settings.driver()))) {
             String replication = replication(settings, copies, session);
-            StoreIdentity store = Probes.await(Tables.create(session, settings.keyspace(), replication)
+            StoreIdentity store = Sessions.await(Tables.create(session, settings.keyspace(), replication)
                     .thenCompose(made -> Tables.require(session, settings)));
             return "The keyspace " + settings.keyspace() + " has Muster's tables (identity " + store.identity() + ").";
         }

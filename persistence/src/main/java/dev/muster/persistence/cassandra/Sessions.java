@@ -12,10 +12,15 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
 /** Opens sessions as the driver's configuration says. */
 public final class Sessions {
+    private static final long LIMIT_SECONDS = 30;
+
     private Sessions() {}
 
     /**
@@ -77,5 +82,24 @@ public final class Sessions {
                         : "No Cassandra answers at " + DriverSettings.contactPoints(driver) + "; start it, or correct "
                                 + DriverSettings.CONTACT_POINTS,
                 failure);
+    }
+
+    /**
+     * Waits for something that has its own bounds.
+     *
+     * @throws IllegalStateException if it fails, with the message of what failed
+     */
+    static <T> T await(CompletableFuture<T> future) {
+        try {
+            return future.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for Cassandra", interrupted);
+        } catch (ExecutionException failed) {
+            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+            throw new IllegalStateException(String.valueOf(cause.getMessage()), cause);
+        } catch (TimeoutException late) {
+            throw new IllegalStateException("Cassandra did not answer within " + LIMIT_SECONDS + " s", late);
+        }
     }
 }

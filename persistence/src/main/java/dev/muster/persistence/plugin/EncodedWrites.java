@@ -33,7 +33,7 @@ public final class EncodedWrites {
     /** Has the events stored, if there are any left, by a function of the persistence id and the events; then gives Pekko the verdicts. */
     public Future<Iterable<Optional<Exception>>> storedBy(
             BiFunction<String, List<EncodedEvent>, CompletableFuture<?>> store) {
-        return ScalaFutures.of(
+        return Stages.forPekko(
                 events.isEmpty()
                         ? CompletableFuture.completedFuture(verdicts)
                         : store.apply(persistenceId, events).thenApply(stored -> verdicts));

@@ -108,23 +108,23 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         @Override
         public Future<org.apache.pekko.persistence.state.scaladsl.GetObjectResult<Object>> getObject(
                 String persistenceId) {
-            return ScalaFutures.of(read(persistenceId).thenApply(GetObjectResult::toScala));
+            return Stages.forPekko(read(persistenceId).thenApply(GetObjectResult::toScala));
         }
 
         @Override
         public Future<Done> upsertObject(String persistenceId, long revision, Object value, String tag) {
-            return ScalaFutures.of(replace(persistenceId, revision, value));
+            return Stages.forPekko(replace(persistenceId, revision, value));
         }
 
         @Override
         @Deprecated
         public Future<Done> deleteObject(String persistenceId) {
-            return ScalaFutures.of(counted(delete(persistenceId)));
+            return Stages.forPekko(counted(delete(persistenceId)));
         }
 
         @Override
         public Future<Done> deleteObject(String persistenceId, long revision) {
-            return ScalaFutures.of(counted(write(persistenceId, revision, Encoded.ABSENT)));
+            return Stages.forPekko(counted(write(persistenceId, revision, Encoded.ABSENT)));
         }
     }
 }

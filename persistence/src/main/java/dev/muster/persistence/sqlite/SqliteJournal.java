@@ -3,7 +3,6 @@ package dev.muster.persistence.sqlite;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.plugin.EncodedEvent;
 import dev.muster.persistence.plugin.EncodedWrites;
-import dev.muster.persistence.plugin.ScalaFutures;
 import dev.muster.persistence.plugin.Stages;
 import dev.muster.persistence.plugin.Writers;
 import java.util.List;
@@ -55,7 +54,7 @@ public final class SqliteJournal extends AsyncWriteJournal {
         CompletableFuture<Integer> deletion = store.read(
                         statements -> EventTable.ordinalOf(statements, persistenceId, toSequenceNr))
                 .thenCompose(ordinal -> delete(persistenceId, heldEpoch, toSequenceNr, ordinal));
-        return ScalaFutures.of(counted(deletion).<@Nullable Void>thenApply(events -> null));
+        return Stages.doneForPekko(counted(deletion));
     }
 
     @Override
@@ -67,13 +66,13 @@ public final class SqliteJournal extends AsyncWriteJournal {
             EventTable.replay(statements, serialization, range, callback);
             return true;
         });
-        return ScalaFutures.of(replay.<@Nullable Void>thenApply(done -> null));
+        return Stages.doneForPekko(replay);
     }
 
     @Override
     public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
         AtomicLong heldEpoch = heldEpochs.begin(sender(), persistenceId);
-        return ScalaFutures.of(store.write(statements -> EventTable.takeFence(statements, persistenceId))
+        return Stages.forPekko(store.write(statements -> EventTable.takeFence(statements, persistenceId))
                 .thenApply(fence -> {
                     heldEpoch.accumulateAndGet(fence.epoch(), Math::max);
                     return fence.highestSequenceNr();

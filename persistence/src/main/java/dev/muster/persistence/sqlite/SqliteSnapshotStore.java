@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.ScalaFutures;
+import dev.muster.persistence.plugin.Stages;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -38,7 +38,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return ScalaFutures.of(store.read(statements -> load(statements, serialization, persistenceId, criteria)));
+        return Stages.forPekko(store.read(statements -> load(statements, serialization, persistenceId, criteria)));
     }
 
     @Override
@@ -111,6 +111,6 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     }
 
     private Future<@Nullable Void> write(SqliteWriter.Work<Integer> work) {
-        return ScalaFutures.of(store.write(work).<@Nullable Void>thenApply(changedRows -> null));
+        return Stages.doneForPekko(store.write(work));
     }
 }
