@@ -1,5 +1,6 @@
 package dev.muster.runtime;
 
+import dev.muster.persistence.sqlite.JournalFiles;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -12,8 +13,6 @@ import java.nio.file.Path;
  * @param warning how to move such a journal to where the setting says; empty if there is none
  */
 record DataFolder(String path, String warning) {
-    private static final String JOURNAL = "journal.db";
-
     /** The folder that {@code written} stands for, or {@code byDefault} if it says nothing. */
     static DataFolder of(String written, String byDefault) {
         String text = WrittenValue.path(written);
@@ -27,12 +26,13 @@ record DataFolder(String path, String warning) {
                 written,
                 "muster.data means the folder " + meant + ", but the journal is in " + from
                         + ", as earlier releases took the setting to the letter. It is used there; to move it, stop all nodes of"
-                        + " this machine and run: mkdir -p " + to + " && mv " + from + "/" + JOURNAL + "* " + to);
+                        + " this machine and run: mkdir -p " + to + " && mv " + from + "/" + JournalFiles.NAME + "* "
+                        + to);
     }
 
     private static boolean hasJournal(String folder) {
         try {
-            return Files.exists(Path.of(folder).resolve(JOURNAL));
+            return Files.exists(Path.of(folder).resolve(JournalFiles.NAME));
         } catch (InvalidPathException e) {
             return false;
         }

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.formation.SettingsCheck;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.cassandra.DriverSettings;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.ServedFile;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.runtime.join.CommonValues;
@@ -169,7 +170,8 @@ record Launch(
             return "no journal, as no entity stores anything";
         }
         return settings.storage().store() == NodeSettings.Storage.Store.SQLITE
-                ? "journal " + settings.storage().data().resolve("journal.db").toAbsolutePath()
+                ? "journal "
+                        + settings.storage().data().resolve(JournalFiles.NAME).toAbsolutePath()
                         + contents.map(text -> " (" + text + ")").orElse("")
                 : "journal in Cassandra, keyspace "
                         + config.getString("muster.persistence.cassandra.keyspace") + " at "

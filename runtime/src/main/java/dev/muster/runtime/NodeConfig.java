@@ -8,6 +8,7 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.WrittenContacts;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
@@ -73,7 +74,7 @@ final class NodeConfig {
         required.put(ROLES, List.copyOf(roles));
         required.put(
                 "muster.persistence.sqlite.file",
-                settings.storage().data().resolve("journal.db").toString());
+                settings.storage().data().resolve(JournalFiles.NAME).toString());
         required.putAll(plugins(settings.storage().store()));
         TlsSettings tls = settings.network().tls();
         required.put("pekko.remote.artery.transport", tls == null ? "tcp" : "tls-tcp");

@@ -9,15 +9,17 @@ import dev.muster.membership.PeerHealth;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.join.OwnCertificates;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
-import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -106,12 +108,12 @@ final class NodeMetrics {
     /** Of the file and its write-ahead log; Cassandra has metrics of its own. */
     private void journalSize(MetricList list) {
         NodeSettings.Storage storage = node.settings().storage();
-        File file = storage.data().resolve("journal.db").toFile();
-        if (storage.store() == NodeSettings.Storage.Store.SQLITE && file.isFile()) {
+        Path file = storage.data().resolve(JournalFiles.NAME);
+        if (storage.store() == NodeSettings.Storage.Store.SQLITE && Files.isRegularFile(file)) {
             list.add(
                     "muster_journal_size_bytes",
                     "What the SQLite journal takes on its disk.",
-                    file.length() + new File(file + "-wal").length());
+                    JournalFiles.bytes(file));
         }
     }
 

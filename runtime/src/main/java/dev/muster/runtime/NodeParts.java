@@ -14,6 +14,7 @@ import dev.muster.membership.downing.Review;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.durable.JournalLog;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.JoinDeadline;
@@ -228,7 +229,7 @@ final class NodeParts {
     }
 
     private Optional<String> journalFault() {
-        Path journal = settings().storage().data().resolve("journal.db");
+        Path journal = settings().storage().data().resolve(JournalFiles.NAME);
         boolean isFile = settings().storage().store() == NodeSettings.Storage.Store.SQLITE;
         return StoreHealth.of(system).faults().stream()
                 .findFirst()

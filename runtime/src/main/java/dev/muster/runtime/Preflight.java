@@ -6,6 +6,7 @@ import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.address.HostName;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.cassandra.CassandraStore;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.JournalUse;
@@ -127,7 +128,7 @@ final class Preflight {
                             + "; a file may be in its place or its parent is protected: set muster.data to a folder of your own",
                     e);
         }
-        Path file = data.resolve("journal.db").toAbsolutePath().normalize();
+        Path file = data.resolve(JournalFiles.NAME).toAbsolutePath().normalize();
         try {
             return new Hello.Journal(SqliteFile.check(file), String.valueOf(file.getParent()));
         } catch (IllegalStateException e) {

@@ -24,7 +24,7 @@ final class Checkpoint {
     private long lastNanos;
 
     Checkpoint(Path database, long nowNanos) {
-        this.log = Path.of(database + "-wal");
+        this.log = JournalFiles.logOf(database);
         this.lastNanos = nowNanos;
     }
 

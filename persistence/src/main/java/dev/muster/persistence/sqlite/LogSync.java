@@ -37,7 +37,7 @@ final class LogSync {
 
     /** For a journal. With {@code synchronous = OFF} nothing is promised, so it costs nothing. */
     static LogSync of(SqliteSettings settings, Executor executor) {
-        Path log = Path.of(settings.file() + "-wal");
+        Path log = JournalFiles.logOf(settings.file());
         return new LogSync(
                 executor, settings.synchronous() == SqliteSettings.Synchronous.OFF ? () -> {} : () -> force(log));
     }

@@ -74,7 +74,7 @@ final class SqliteFailure {
 
     /** SQLite would delete a log whose file is gone or emptied, and with it all that was not yet copied into the file. */
     private static void requireNoOrphan(Path file) throws SQLException {
-        Path log = Path.of(file + "-wal");
+        Path log = JournalFiles.logOf(file);
         if (sizeOf(log) > 0 && sizeOf(file) == 0) {
             throw new SQLException("The journal file [" + file + "] is missing or empty, but [" + log
                     + "] still has writes of it; restore the file beside it, or move that one away to begin anew.");

@@ -5,6 +5,7 @@ import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.rescue.Backup;
 import dev.muster.runtime.Node;
@@ -65,8 +66,12 @@ final class JournalPages {
             return new Size("cassandra", config.getString("muster.persistence.cassandra.keyspace"), null, null, faults);
         }
         Path file = journal();
-        long bytes = file.toFile().length() + Path.of(file + "-wal").toFile().length();
-        return new Size("sqlite", file.toString(), bytes, file.toFile().getUsableSpace(), faults);
+        return new Size(
+                "sqlite",
+                file.toString(),
+                JournalFiles.bytes(file),
+                file.toFile().getUsableSpace(),
+                faults);
     }
 
     /** Blocks until the copy is made and checked. */
@@ -104,6 +109,6 @@ final class JournalPages {
     }
 
     private Path journal() {
-        return node.settings().storage().data().resolve("journal.db").toAbsolutePath();
+        return node.settings().storage().data().resolve(JournalFiles.NAME).toAbsolutePath();
     }
 }

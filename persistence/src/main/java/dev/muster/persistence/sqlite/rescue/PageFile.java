@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite.rescue;
 
+import dev.muster.persistence.sqlite.JournalFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -39,7 +40,7 @@ final class PageFile implements AutoCloseable {
     }
 
     static PageFile open(Path path) throws IOException {
-        Path log = Path.of(path + "-wal");
+        Path log = JournalFiles.logOf(path);
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
         try {
             return new PageFile(file, Files.exists(log) ? FileChannel.open(log, StandardOpenOption.READ) : null);

@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite.rescue;
 
 import dev.muster.persistence.sqlite.Connections;
+import dev.muster.persistence.sqlite.JournalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ final class ReadOnly {
         SQLiteConfig config = new SQLiteConfig();
         config.setReadOnly(true);
         // Whoever has it open has a log, if an empty one; without it nobody writes.
-        String lock = Files.exists(Path.of(file + "-wal")) ? "" : "?immutable=1";
+        String lock = Files.exists(JournalFiles.logOf(file)) ? "" : "?immutable=1";
         return Connections.open(file, file.toUri() + lock, config);
     }
 
@@ -37,7 +38,7 @@ final class ReadOnly {
             if (!Files.isRegularFile(file)) {
                 throw new IllegalArgumentException("[" + file + "] is not a file");
             }
-            Path log = Path.of(file + "-wal");
+            Path log = JournalFiles.logOf(file);
             if (Files.size(file) == 0 && (Files.notExists(log) || Files.size(log) == 0)) {
                 throw new IllegalArgumentException("[" + file + "] is empty, so it is no journal");
             }

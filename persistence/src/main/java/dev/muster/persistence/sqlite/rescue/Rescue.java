@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite.rescue;
 
 import dev.muster.persistence.sqlite.Connections;
+import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.Statements;
 import java.io.IOException;
@@ -58,7 +59,7 @@ record Rescue(Inspection saved, Losses losses) {
      * file that has no log, or that SQLite cannot open.
      */
     private static @Nullable Connection hold(Path damaged) throws SQLException {
-        if (Files.notExists(Path.of(damaged + "-wal"))) {
+        if (Files.notExists(JournalFiles.logOf(damaged))) {
             return null;
         }
         Connection reading = ReadOnly.open(damaged);
