@@ -34,6 +34,11 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
     </dependency>
+    <!-- Reads the arguments of the commands that work on a store; no node loads it. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>

@@ -2,9 +2,11 @@ package dev.muster.persistence.cassandra;
 
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.typesafe.config.ConfigException;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import dev.muster.persistence.command.Arguments;
+import dev.muster.persistence.command.Outcome;
 import java.util.List;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code ./muster ctl schema}: shows or makes the tables. */
 public final class SchemaCommand {
@@ -13,6 +15,26 @@ public final class SchemaCommand {
               --copies N               of everything there; default 3
             """ + ServerOptions.USAGE;
 
+    private static final class Options {
+        String action = "";
+
+        @Option(names = "--print")
+        void print(boolean isGiven) {
+            action = isGiven ? "--print" : action;
+        }
+
+        @Option(names = "--apply")
+        void apply(boolean isGiven) {
+            action = isGiven ? "--apply" : action;
+        }
+
+        @Option(names = "--copies")
+        String copies = "3";
+
+        @Mixin
+        ServerOptions servers = new ServerOptions();
+    }
+
     private SchemaCommand() {}
 
     /**
@@ -20,17 +42,8 @@ public final class SchemaCommand {
      *
      * @param arguments see the usage
      */
-    public static void main(String[] arguments) {
-        try {
-            System.out.println(run(new ArrayDeque<>(List.of(arguments))));
-            System.exit(0);
-        } catch (IllegalArgumentException | ConfigException wrong) {
-            System.err.println("muster ctl: " + wrong.getMessage());
-            System.exit(2);
-        } catch (IllegalStateException failed) {
-            System.err.println("muster ctl: " + failed.getMessage());
-            System.exit(1);
-        }
+    public static void main(String[] arguments) throws Exception {
+        Outcome.exitWith(() -> new Outcome(0, run(List.of(arguments))));
     }
 
     /**
@@ -41,25 +54,15 @@ public final class SchemaCommand {
      * @throws ConfigException if the settings cannot be read
      * @throws IllegalStateException if the tables cannot be made
      */
-    static String run(Deque<String> rest) {
-        String action = "";
-        int copies = 3;
-        ServerOptions servers = new ServerOptions();
-        while (!rest.isEmpty()) {
-            String option = rest.removeFirst();
-            if (option.equals("--print") || option.equals("--apply")) {
-                action = option;
-                continue;
-            }
-            String value = rest.isEmpty() ? "" : rest.removeFirst();
-            if (option.equals("--copies") && value.matches("[1-9][0-9]?")) {
-                copies = Integer.parseInt(value);
-            } else if (!servers.take(option, value)) {
-                throw new IllegalArgumentException("cannot use '" + (option + " " + value).strip() + "'; " + USAGE);
-            }
+    static String run(List<String> arguments) {
+        Options options = new Options();
+        Arguments.read(options, arguments, word -> false, USAGE);
+        if (!options.copies.matches("[1-9][0-9]?")) {
+            throw Arguments.unusable("--copies " + options.copies, USAGE);
         }
-        CassandraSettings settings = CassandraSettings.from(servers.config());
-        return switch (action) {
+        int copies = Integer.parseInt(options.copies);
+        CassandraSettings settings = CassandraSettings.from(options.servers.config());
+        return switch (options.action) {
             case "--print" -> Tables.script(settings.keyspace(), replication(settings, copies));
             case "--apply" -> apply(settings, copies);
             default -> throw new IllegalArgumentException(USAGE);

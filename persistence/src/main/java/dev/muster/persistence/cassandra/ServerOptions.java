@@ -4,10 +4,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigParseOptions;
-import com.typesafe.config.ConfigValueFactory;
 import java.io.File;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.Option;
 
 /** The options by which a command finds Cassandra. Not thread safe. */
 public final class ServerOptions {
@@ -18,48 +19,44 @@ public final class ServerOptions {
               --keyspace NAME          default muster
               --config FILE            an application.conf with the same settings, and with TLS and authentication""";
 
-    private static final Map<String, String> KEYS = Map.of(
-            "--servers",
-            DriverSettings.CONTACT_POINTS,
-            "--datacenter",
-            DriverSettings.ROOT + "." + DriverSettings.DATACENTER,
-            "--keyspace",
-            "muster.persistence.cassandra.keyspace");
+    private static final String DATACENTER = DriverSettings.ROOT + "." + DriverSettings.DATACENTER;
 
-    private Config chosen = ConfigFactory.empty();
-    private Config file = ConfigFactory.empty();
+    private final Map<String, Object> chosen = new HashMap<>();
+
+    @Option(names = "--config")
+    private String file = "";
+
+    @Option(names = "--servers")
+    void servers(String servers) {
+        chosen.put(DriverSettings.CONTACT_POINTS, List.of(servers.split(",", -1)));
+    }
+
+    @Option(names = "--datacenter")
+    void datacenter(String name) {
+        chosen.put(DATACENTER, name);
+    }
+
+    @Option(names = "--keyspace")
+    void keyspace(String name) {
+        chosen.put("muster.persistence.cassandra.keyspace", name);
+    }
 
     /**
-     * Takes an option; returns whether it is one of these, with a value.
+     * A whole configuration, with defaults for what was not given.
      *
      * @throws ConfigException if the file cannot be read
      */
-    public boolean take(String option, String value) {
-        String key = KEYS.get(option);
-        if (value.isEmpty() || (key == null && !option.equals("--config"))) {
-            return false;
-        }
-        if (key == null) {
-            file = ConfigFactory.parseFile(
-                    new File(value), ConfigParseOptions.defaults().setAllowMissing(false));
-        } else {
-            Object set = option.equals("--servers") ? List.of(value.split(",", -1)) : value;
-            chosen = chosen.withValue(key, ConfigValueFactory.fromAnyRef(set));
-        }
-        return true;
-    }
-
-    /** A whole configuration, with defaults for what was not given. */
     public Config config() {
-        return chosen.withFallback(file).withFallback(defaults()).resolve();
-    }
-
-    private static Config defaults() {
-        return ConfigFactory.parseMap(Map.of(
-                        DriverSettings.CONTACT_POINTS,
-                        List.of("127.0.0.1:9042"),
-                        DriverSettings.ROOT + "." + DriverSettings.DATACENTER,
-                        "datacenter1"))
-                .withFallback(ConfigFactory.load());
+        Config written = file.isEmpty()
+                ? ConfigFactory.empty()
+                : ConfigFactory.parseFile(
+                        new File(file), ConfigParseOptions.defaults().setAllowMissing(false));
+        Map<String, Object> defaults =
+                Map.of(DriverSettings.CONTACT_POINTS, List.of("127.0.0.1:9042"), DATACENTER, "datacenter1");
+        return ConfigFactory.parseMap(chosen)
+                .withFallback(written)
+                .withFallback(ConfigFactory.parseMap(defaults))
+                .withFallback(ConfigFactory.load())
+                .resolve();
     }
 }

@@ -1,24 +1,27 @@
 package dev.muster.persistence.cluster;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.ServerOptions;
+import dev.muster.persistence.command.Arguments;
+import dev.muster.persistence.command.Outcome;
+import dev.muster.persistence.sqlite.DataOption;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteWitness;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 
 /** {@code ./muster ctl cluster}: shows the record of a cluster, and lets it go on without members that are lost for good. */
 public final class ClusterCommand {
@@ -35,6 +38,21 @@ public final class ClusterCommand {
             or, if the nodes keep their events in Cassandra, which is so if one of these is given or $MUSTER_STORE is cassandra:
             """ + ServerOptions.USAGE;
 
+    private static final class Options {
+        @Option(names = CONFIRM, arity = "0")
+        boolean isConfirmed;
+
+        @Mixin
+        ServerOptions servers = new ServerOptions();
+
+        @Mixin
+        DataOption data;
+
+        Options(Map<String, String> environment) {
+            this.data = new DataOption(environment);
+        }
+    }
+
     /** What the arguments say. */
     private record Request(String action, String name, List<String> lost, boolean isConfirmed) {}
 
@@ -45,17 +63,8 @@ public final class ClusterCommand {
      *
      * @param arguments see the usage
      */
-    public static void main(String[] arguments) throws InterruptedException {
-        try {
-            System.out.println(run(List.of(arguments), System.getenv()));
-            System.exit(0);
-        } catch (IllegalArgumentException | ConfigException wrong) {
-            System.err.println("muster ctl: " + wrong.getMessage());
-            System.exit(2);
-        } catch (IllegalStateException refused) {
-            System.err.println("muster ctl: " + refused.getMessage());
-            System.exit(1);
-        }
+    public static void main(String[] arguments) throws Exception {
+        Outcome.exitWith(() -> new Outcome(0, run(List.of(arguments), System.getenv())));
     }
 
     /**
@@ -66,32 +75,16 @@ public final class ClusterCommand {
      * @throws IllegalStateException if it cannot be done now; nothing was changed then
      */
     static String run(List<String> arguments, Map<String, String> environment) throws InterruptedException {
-        Deque<String> rest = new ArrayDeque<>(arguments);
-        List<String> words = new ArrayList<>();
-        ServerOptions servers = new ServerOptions();
-        String folder = environment.getOrDefault("MUSTER_DATA", "muster-data");
-        boolean isCassandra = "cassandra".equalsIgnoreCase(environment.get("MUSTER_STORE"));
-        boolean isConfirmed = false;
-        while (!rest.isEmpty()) {
-            String option = rest.removeFirst();
-            if (option.equals(CONFIRM)) {
-                isConfirmed = true;
-            } else if (!option.startsWith("--")) {
-                words.add(option);
-            } else {
-                String value = rest.isEmpty() ? "" : rest.removeFirst();
-                if (option.equals("--data") && !value.isEmpty()) {
-                    folder = value;
-                    isCassandra = false;
-                } else if (servers.take(option, value)) {
-                    isCassandra = true;
-                } else {
-                    throw new IllegalArgumentException("cannot use '" + (option + " " + value).strip() + "'; " + USAGE);
-                }
-            }
-        }
-        Request request = request(words, isConfirmed);
-        return isCassandra ? onCassandra(request, servers.config()) : onSqlite(request, folder);
+        Options options = new Options(environment);
+        ParseResult read = Arguments.read(options, arguments, word -> !word.startsWith("--"), USAGE);
+        Request request = request(read.unmatched(), options.isConfirmed);
+        boolean isCassandra = read.matchedOptions().stream()
+                .map(OptionSpec::longestName)
+                .filter(name -> !name.equals(CONFIRM))
+                .reduce((earlier, later) -> later)
+                .map(last -> !last.equals("--data"))
+                .orElse("cassandra".equalsIgnoreCase(environment.get("MUSTER_STORE")));
+        return isCassandra ? onCassandra(request, options.servers.config()) : onSqlite(request, options.data);
     }
 
     private static Request request(List<String> words, boolean isConfirmed) {
@@ -103,12 +96,8 @@ public final class ClusterCommand {
         throw new IllegalArgumentException(USAGE);
     }
 
-    private static String onSqlite(Request request, String folder) throws InterruptedException {
-        Path journal = Path.of(folder, "journal.db").toAbsolutePath().normalize();
-        if (Files.notExists(journal)) {
-            throw new IllegalArgumentException(
-                    "there is no journal [" + journal + "]; --data FOLDER says where the nodes have theirs");
-        }
+    private static String onSqlite(Request request, DataOption data) throws InterruptedException {
+        Path journal = DataOption.existing(data.journal().toAbsolutePath().normalize());
         try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(journal), request.name())) {
             return answer(request, new LostMembers(witness, patience(ConfigFactory.load())));
         }

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Lets a cluster go on without members that are lost for good, though they are half of it or more. Refuses if one of them answers, or if
@@ -35,7 +37,7 @@ final class LostMembers {
      * @throws IllegalStateException if the store does not answer, or keeps none
      */
     ClusterRecord record() {
-        return answered(() -> witness.read().toCompletableFuture().join());
+        return answered(witness::read);
     }
 
     /**
@@ -56,8 +58,7 @@ final class LostMembers {
         List<NodeId> out = new ArrayList<>(before.out());
         out.addAll(lost);
         ClusterRecord next = before.next(before.clusterId(), rest, out);
-        ClusterRecord present =
-                answered(() -> witness.replace(next).toCompletableFuture().join());
+        ClusterRecord present = answered(() -> witness.replace(next));
         if (!present.equals(next)) {
             throw new IllegalStateException(
                     "the record has changed meanwhile, so the cluster goes on by itself: look again with 'show'");
@@ -98,14 +99,10 @@ final class LostMembers {
         }
     }
 
-    private interface Question {
-        ClusterRecord ask();
-    }
-
-    private static ClusterRecord answered(Question question) {
+    private static ClusterRecord answered(Supplier<CompletionStage<ClusterRecord>> question) {
         ClusterRecord record;
         try {
-            record = question.ask();
+            record = question.get().toCompletableFuture().join();
         } catch (CompletionException failure) {
             throw new IllegalStateException("the store does not answer: " + failure.getCause(), failure);
         }

@@ -11,7 +11,6 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.Witness;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
@@ -97,6 +96,8 @@ class SchemaCommandTest {
             delimiter = '|',
             value = {
                 "--copies 0      | cannot use '--copies 0'",
+                "--print --copies | cannot use '--copies'",
+                "--print @pom.xml | cannot use '@pom.xml'",
                 "--colour red    | cannot use '--colour red'",
                 "--keyspace shop | usage: muster ctl schema",
                 "--print --servers here | datastax-java-driver.basic.contact-points must be"
@@ -108,6 +109,6 @@ class SchemaCommandTest {
     }
 
     private static String run(String... arguments) {
-        return SchemaCommand.run(new ArrayDeque<>(List.of(arguments)));
+        return SchemaCommand.run(List.of(arguments));
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.persistence.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigException;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
@@ -123,6 +124,21 @@ class ClusterCommandTest {
         assertThatThrownBy(() -> run("show"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("usage: muster ctl cluster");
+    }
+
+    @Test
+    void the_last_option_that_names_a_store_says_which_is_meant() throws Exception {
+        assertThat(run("--keyspace", "other", "show", "shop", "--data", folder.toString()))
+                .startsWith("In the cluster shop");
+        assertThatThrownBy(() -> run("--data", folder.toString(), "show", "shop", "--config", "missing.conf"))
+                .isInstanceOf(ConfigException.IO.class);
+    }
+
+    @Test
+    void an_empty_value_is_refused_and_so_is_one_for_the_confirmation() {
+        assertThatThrownBy(() -> run("show", "shop", "--data", "")).hasMessageStartingWith("cannot use '--data'");
+        assertThatThrownBy(() -> run("without", "shop", "127.0.0.1:2", "--they-are-stopped=false"))
+                .hasMessageStartingWith("cannot use");
     }
 
     private String run(String... arguments) throws InterruptedException {

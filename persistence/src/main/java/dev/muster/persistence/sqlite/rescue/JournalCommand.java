@@ -1,10 +1,13 @@
 package dev.muster.persistence.sqlite.rescue;
 
-import java.nio.file.Files;
+import dev.muster.persistence.command.Arguments;
+import dev.muster.persistence.command.Outcome;
+import dev.muster.persistence.sqlite.DataOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.ParameterException;
 
 /** {@code ./muster ctl journal}: backs up, checks and rescues the file in which the nodes of one machine keep events and states. */
 public final class JournalCommand {
@@ -15,14 +18,6 @@ public final class JournalCommand {
               rescue DAMAGED NEW  copies what can still be read of a damaged file into a new one
               --data FOLDER       where the journal is, as muster.data of the nodes; default $MUSTER_DATA, or muster-data""";
 
-    /**
-     * What came of a command.
-     *
-     * @param exitCode 0 if all is well, 1 if something is damaged or missing
-     * @param text what to tell
-     */
-    record Outcome(int exitCode, String text) {}
-
     private JournalCommand() {}
 
     /**
@@ -30,15 +25,8 @@ public final class JournalCommand {
      *
      * @param arguments see the usage
      */
-    public static void main(String[] arguments) {
-        try {
-            Outcome outcome = run(List.of(arguments), System.getenv());
-            System.out.println(outcome.text());
-            System.exit(outcome.exitCode());
-        } catch (IllegalArgumentException wrong) {
-            System.err.println("muster ctl: " + wrong.getMessage());
-            System.exit(2);
-        }
+    public static void main(String[] arguments) throws Exception {
+        Outcome.exitWith(() -> run(List.of(arguments), System.getenv()));
     }
 
     /**
@@ -47,13 +35,18 @@ public final class JournalCommand {
      * @throws IllegalArgumentException if they make no sense, or the file is none to work with; then nothing was changed
      */
     static Outcome run(List<String> arguments, Map<String, String> environment) {
-        List<String> words = new ArrayList<>(arguments);
-        String folder = takeFolder(words, environment);
+        DataOption data = new DataOption(environment);
+        List<String> words;
+        try {
+            words = new ArrayList<>(Arguments.read(data, arguments).unmatched());
+        } catch (ParameterException wrong) {
+            throw new IllegalArgumentException("--data needs a folder; " + USAGE, wrong);
+        }
         String command = words.isEmpty() ? "" : words.remove(0);
         if (command.equals("backup") && words.size() == 1) {
-            return backup(journalIn(folder), Path.of(words.get(0)));
+            return backup(DataOption.existing(data.journal()), Path.of(words.get(0)));
         } else if (command.equals("check") && words.size() <= 1) {
-            return check(words.isEmpty() ? journalIn(folder) : Path.of(words.get(0)));
+            return check(words.isEmpty() ? DataOption.existing(data.journal()) : Path.of(words.get(0)));
         } else if (command.equals("rescue") && words.size() == 2) {
             return rescue(Path.of(words.get(0)), Path.of(words.get(1)));
         }
@@ -93,27 +86,5 @@ public final class JournalCommand {
         return rescue.losses().isEmpty()
                 ? new Outcome(0, saved + " Nothing is missing.")
                 : new Outcome(1, saved + " This could not be read:\n" + rescue.losses());
-    }
-
-    /** Takes the option out of the arguments. */
-    private static String takeFolder(List<String> words, Map<String, String> environment) {
-        int option = words.indexOf("--data");
-        if (option < 0) {
-            return environment.getOrDefault("MUSTER_DATA", "muster-data");
-        }
-        words.remove(option);
-        if (option == words.size()) {
-            throw new IllegalArgumentException("--data needs a folder; " + USAGE);
-        }
-        return words.remove(option);
-    }
-
-    private static Path journalIn(String folder) {
-        Path journal = Path.of(folder, "journal.db");
-        if (Files.notExists(journal)) {
-            throw new IllegalArgumentException(
-                    "there is no journal [" + journal + "]; --data FOLDER says where the nodes have theirs");
-        }
-        return journal;
     }
 }

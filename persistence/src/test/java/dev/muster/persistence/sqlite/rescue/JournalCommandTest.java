@@ -3,6 +3,7 @@ package dev.muster.persistence.sqlite.rescue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.muster.persistence.command.Outcome;
 import dev.muster.persistence.sqlite.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,13 +41,11 @@ class JournalCommandTest {
 
     @Test
     void a_backup_is_a_sound_journal_with_all_there_is() {
-        JournalCommand.Outcome backup = run("backup", copy.toString());
+        Outcome backup = run("backup", copy.toString());
 
-        assertThat(backup)
-                .isEqualTo(
-                        new JournalCommand.Outcome(0, "[" + copy + "] has what [" + journal + "] had: " + ALL + "."));
+        assertThat(backup).isEqualTo(new Outcome(0, "[" + copy + "] has what [" + journal + "] had: " + ALL + "."));
         assertThat(run("check", copy.toString()))
-                .isEqualTo(new JournalCommand.Outcome(0, "[" + copy + "] is sound, of format version 3: " + ALL + "."));
+                .isEqualTo(new Outcome(0, "[" + copy + "] is sound, of format version 3: " + ALL + "."));
         assertThat(SqliteFile.check(copy)).isEqualTo(SqliteFile.check(journal));
     }
 
@@ -94,21 +93,21 @@ class JournalCommandTest {
         SampleJournal.wipe(journal, SampleJournal.pagesOf(journal, "event").get(5));
         byte[] damaged = Files.readAllBytes(journal);
 
-        JournalCommand.Outcome check = run("check");
+        Outcome check = run("check");
         assertThat(check.exitCode()).isEqualTo(1);
         assertThat(check.text())
                 .startsWith(
                         "[" + journal + "] is damaged; muster ctl journal rescue saves what can still be read:\n  ");
         assertRefused("muster ctl journal rescue saves what can still be read", "backup", copy.toString());
-        JournalCommand.Outcome rescue = run("rescue", journal.toString(), copy.toString());
+        Outcome rescue = run("rescue", journal.toString(), copy.toString());
 
         assertThat(rescue.exitCode()).isEqualTo(1);
         assertThat(rescue.text())
                 .startsWith("[" + copy + "] has 19")
                 .contains(" This could not be read:\n", "events ", " of [" + SampleJournal.id(1) + "]");
         assertThat(run("check", copy.toString()))
-                .returns(0, JournalCommand.Outcome::exitCode)
-                .extracting(JournalCommand.Outcome::text)
+                .returns(0, Outcome::exitCode)
+                .extracting(Outcome::text)
                 .asString()
                 .contains("is sound", "of the events others are missing");
         assertThat(journal).hasBinaryContent(damaged);
@@ -130,8 +129,7 @@ class JournalCommandTest {
         String data = String.valueOf(fresh.getParent());
 
         assertThat(run("check", fresh.toString()))
-                .isEqualTo(new JournalCommand.Outcome(
-                        1, "[" + fresh + "] is a sound journal, but nothing is stored in it."));
+                .isEqualTo(new Outcome(1, "[" + fresh + "] is a sound journal, but nothing is stored in it."));
         assertRefused("has no events, snapshots or states yet", "--data", data, "backup", copy.toString());
         assertThat(Files.createFile(folder.resolve("empty.db"))).isEmptyFile();
         assertRefused(
@@ -173,6 +171,14 @@ class JournalCommandTest {
                 folder.resolve("absent").toString());
     }
 
+    @Test
+    void the_name_of_a_file_may_begin_with_an_at_sign_or_a_dash() throws IOException {
+        String listed = "@" + Files.writeString(folder.resolve("arguments"), journal.toString());
+
+        assertRefused("there is no file [" + listed + "]", "check", listed);
+        assertRefused("there is no file [-old.db]", "check", "-old.db");
+    }
+
     /** Leaves no file behind. */
     private void assertRefused(String why, String... arguments) {
         List<Path> before = files();
@@ -190,7 +196,7 @@ class JournalCommandTest {
         }
     }
 
-    private JournalCommand.Outcome run(String... arguments) {
+    private Outcome run(String... arguments) {
         return JournalCommand.run(List.of(arguments), Map.of("MUSTER_DATA", folder.toString()));
     }
 

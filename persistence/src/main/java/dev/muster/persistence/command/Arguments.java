@@ -1,0 +1,63 @@
+package dev.muster.persistence.command;
+
+import java.util.List;
+import java.util.function.Predicate;
+import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/** Reads the options of a command. The last value of an option counts, and an argument that begins with {@code @} is text like any other. */
+public final class Arguments {
+    private Arguments() {}
+
+    /**
+     * Fills the annotated fields of {@code options}; what is no option of these is {@linkplain ParseResult#unmatched unmatched}.
+     *
+     * @throws ParameterException if an option lacks its value
+     */
+    public static ParseResult read(Object options, List<String> arguments) {
+        return new CommandLine(options)
+                .setExpandAtFiles(false)
+                .setOverwrittenOptionsAllowed(true)
+                .setAllowOptionsAsOptionParameters(true)
+                .setUnmatchedArgumentsAllowed(true)
+                .parseArgs(arguments.toArray(String[]::new));
+    }
+
+    /**
+     * The same for a command that takes no empty value, and no other arguments than its options and those that pass {@code isWord}.
+     *
+     * @throws IllegalArgumentException names what cannot be used, before the usage
+     */
+    public static ParseResult read(Object options, List<String> arguments, Predicate<String> isWord, String usage) {
+        ParseResult read;
+        try {
+            read = read(options, arguments);
+        } catch (ParameterException wrong) {
+            throw unusable(
+                    wrong instanceof MissingParameterException missing
+                                    && missing.getMissing().get(0) instanceof OptionSpec option
+                            ? option.longestName()
+                            : String.join(" ", arguments),
+                    usage);
+        }
+        for (OptionSpec option : read.matchedOptions()) {
+            if (option.originalStringValues().contains("")) {
+                throw unusable(option.longestName(), usage);
+            }
+        }
+        List<String> unknown =
+                read.unmatched().stream().dropWhile(isWord).limit(2).toList();
+        if (!unknown.isEmpty()) {
+            throw unusable(String.join(" ", unknown), usage);
+        }
+        return read;
+    }
+
+    /** The failure for arguments that make no sense. */
+    public static IllegalArgumentException unusable(String arguments, String usage) {
+        return new IllegalArgumentException("cannot use '" + arguments.strip() + "'; " + usage);
+    }
+}
