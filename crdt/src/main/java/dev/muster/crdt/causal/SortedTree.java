@@ -1,11 +1,8 @@
 package dev.muster.crdt.causal;
 
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -63,7 +60,7 @@ public final class SortedTree<T> {
      * @param size number of items in the leaves below
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Node(Object[] items, int[] ranks, Node[] children, int size) {
+    record Node(Object[] items, int[] ranks, Node[] children, int size) {
         private static final Node[] NONE = {};
         private static final Node EMPTY = leaf(NO_ITEMS, NO_RANKS);
 
@@ -173,69 +170,7 @@ public final class SortedTree<T> {
      * Trees that come from each other by some changes share the rest, which is skipped.
      */
     public void forEachDifference(SortedTree<T> other, Consumer<? super T> onlyHere, Consumer<? super T> onlyThere) {
-        Cursor here = new Cursor(root);
-        Cursor there = new Cursor(other.root);
-        while (!here.isAtEnd() || !there.isAtEnd()) {
-            if (here.next() == there.next()) {
-                here.skip();
-                there.skip();
-            } else if (here.isLargerThan(there)) {
-                here.open();
-            } else if (there.isLargerThan(here)) {
-                there.open();
-            } else {
-                int order = here.isAtEnd() ? 1 : there.isAtEnd() ? -1 : compare(here.next(), there.next());
-                if (order < 0) {
-                    onlyHere.accept(SortedTree.<T>cast(here.skip()));
-                } else if (order > 0) {
-                    onlyThere.accept(SortedTree.<T>cast(there.skip()));
-                } else {
-                    here.skip();
-                    there.skip();
-                }
-            }
-        }
-    }
-
-    private int compare(@Nullable Object left, @Nullable Object right) {
-        return order.compare(
-                SortedTree.<T>cast(Objects.requireNonNull(left)), SortedTree.<T>cast(Objects.requireNonNull(right)));
-    }
-
-    /** A walk through a tree that looks into a node only when it has to. */
-    private static final class Cursor {
-        /** Nodes and items, the next first. */
-        private final Deque<Object> ahead = new ArrayDeque<>();
-
-        Cursor(Node root) {
-            ahead.push(root);
-        }
-
-        boolean isAtEnd() {
-            return ahead.isEmpty();
-        }
-
-        @Nullable
-        Object next() {
-            return ahead.peek();
-        }
-
-        Object skip() {
-            return ahead.pop();
-        }
-
-        void open() {
-            Node node = (Node) ahead.pop();
-            Object[] below = node.isLeaf() ? node.items : node.children;
-            for (int at = below.length - 1; at >= 0; at--) {
-                ahead.push(below[at]);
-            }
-        }
-
-        boolean isLargerThan(Cursor other) {
-            return next() instanceof Node node
-                    && (!(other.next() instanceof Node smaller) || node.size >= smaller.size);
-        }
+        TreeCursor.forEachDifference(root, other.root, order, onlyHere, onlyThere);
     }
 
     private boolean visit(Node node, @Nullable T first, int rank, Predicate<? super T> visitor) {
@@ -386,7 +321,7 @@ public final class SortedTree<T> {
     }
 
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // only items of this type are put in
-    private static <T> T cast(Object item) {
+    static <T> T cast(Object item) {
         return (T) item;
     }
 
