@@ -21,6 +21,7 @@ import java.lang.management.MemoryMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -29,11 +30,12 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a node counts and measures. */
+/** One reading of what a node counts and measures. Names say which are counters. Labels must come from small sets, never from entity ids. */
 final class NodeMetrics {
     private final Node node;
     private final NodeParts parts;
     private final Consumers consumers;
+    private final List<Metric> metrics = new ArrayList<>();
 
     NodeMetrics(Node node, NodeParts parts, Consumers consumers) {
         this.node = node;
@@ -43,47 +45,46 @@ final class NodeMetrics {
 
     /** The values of this moment; {@code startTime} is zero while the start lasts. */
     List<Metric> read(List<EventStream> streams, Duration startTime) {
-        MetricList list = new MetricList();
-        itself(list);
-        members(list);
-        detection(list, node.membership());
-        list.add("muster_local_shards", "Shards this node hosts.", "type", parts.localShards());
-        entities(list, parts.sharding().counters());
-        list.add(
+        itself();
+        members();
+        detection(node.membership());
+        add("muster_local_shards", "Shards this node hosts.", "type", parts.localShards());
+        entities(parts.sharding().counters());
+        add(
                 "muster_entity_unanswered_messages",
                 "Messages that entities in memory have stored for others, and that are not answered yet.",
                 parts.sharding().unansweredMessages());
-        list.add(
+        add(
                 "muster_workflows_stuck",
                 "Workflows that try again and again on this node, until that works or a person decides.",
                 "type",
                 parts.sharding().stuckWorkflows());
-        list.add(
+        add(
                 "muster_consumer_lag_seconds",
                 "How long the next event of a consumer has waited, on this node.",
                 "consumer",
                 consumers.lagSeconds());
-        list.add(
+        add(
                 "muster_consumer_failing_shares",
                 "Shares of a consumer on this node that stand still because of a failure.",
                 "consumer",
                 consumers.failing());
-        journal(list, JournalMetrics.of(node.system()));
-        journalSize(list);
-        stores(list, StoreHealth.of(node.system()).faults());
-        replication(list, parts.crdts().metrics());
-        streams(list, streams);
+        journal(JournalMetrics.of(node.system()));
+        journalSize();
+        stores(StoreHealth.of(node.system()).faults());
+        replication(parts.crdts().metrics());
+        streams(streams);
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
         used.put("heap", memory.getHeapMemoryUsage().getUsed());
         used.put("nonheap", memory.getNonHeapMemoryUsage().getUsed());
-        list.add("muster_jvm_memory_used_bytes", "Memory the JVM uses.", "area", used);
-        list.add("muster_start_seconds", "Time from the call of start until the node was up.", seconds(startTime));
-        return list.metrics();
+        add("muster_jvm_memory_used_bytes", "Memory the JVM uses.", "area", used);
+        add("muster_start_seconds", "Time from the call of start until the node was up.", seconds(startTime));
+        return List.copyOf(metrics);
     }
 
-    private void itself(MetricList list) {
-        list.add(
+    private void itself() {
+        add(
                 "muster_build_info",
                 "Always 1; the label says which Muster this is.",
                 "version",
@@ -91,33 +92,26 @@ final class NodeMetrics {
         SortedMap<String, Integer> passing = new TreeMap<>();
         node.readiness().checks().forEach(check -> passing.put(check, 1));
         node.readiness().faults().forEach(fault -> passing.put(fault.check(), 0));
-        list.add("muster_ready", "1 while this condition of readiness holds.", "check", passing);
-        list.add(
-                "muster_downing_decisions_total",
-                "Decisions of this node to remove members.",
-                "ground",
-                parts.decisions());
+        add("muster_ready", "1 while this condition of readiness holds.", "check", passing);
+        add("muster_downing_decisions_total", "Decisions of this node to remove members.", "ground", parts.decisions());
         OwnCertificates.of(node.system())
                 .expiry()
-                .ifPresent(expiry -> list.add(
+                .ifPresent(expiry -> add(
                         "muster_certificate_expiry_seconds",
                         "When the certificate of this node expires, in seconds since 1970.",
                         expiry.getEpochSecond()));
     }
 
     /** Of the file and its write-ahead log; Cassandra has metrics of its own. */
-    private void journalSize(MetricList list) {
+    private void journalSize() {
         NodeSettings.Storage storage = node.settings().storage();
         Path file = storage.data().resolve(JournalFiles.NAME);
         if (storage.store() == NodeSettings.Storage.Store.SQLITE && Files.isRegularFile(file)) {
-            list.add(
-                    "muster_journal_size_bytes",
-                    "What the SQLite journal takes on its disk.",
-                    JournalFiles.bytes(file));
+            add("muster_journal_size_bytes", "What the SQLite journal takes on its disk.", JournalFiles.bytes(file));
         }
     }
 
-    private void members(MetricList list) {
+    private void members() {
         SortedMap<String, Integer> byStatus = new TreeMap<>();
         for (Member.Status status : Member.Status.values()) {
             byStatus.put(status.name().toLowerCase(Locale.ROOT), 0);
@@ -127,15 +121,15 @@ final class NodeMetrics {
             byStatus.merge(member.status().name().toLowerCase(Locale.ROOT), 1, Integer::sum);
             unreachable += member.isReachable() ? 0 : 1;
         }
-        list.add("muster_members", "Members as this node sees them.", "status", byStatus);
-        list.add("muster_members_unreachable", "Members this node cannot reach.", unreachable);
-        list.add(
+        add("muster_members", "Members as this node sees them.", "status", byStatus);
+        add("muster_members_unreachable", "Members this node cannot reach.", unreachable);
+        add(
                 "muster_lease_seconds",
                 "How long this node may act if nobody renews its lease; 0 when it may not.",
                 seconds(parts.lease().left()));
     }
 
-    private static void detection(MetricList list, Membership membership) {
+    private void detection(Membership membership) {
         MembershipHealth health = membership.health();
         SortedMap<String, Double> levels = new TreeMap<>();
         SortedMap<String, Integer> brokenLinks = new TreeMap<>();
@@ -148,124 +142,115 @@ final class NodeMetrics {
             levels.put(peer.node().address(), peer.suspicionLevel());
             brokenLinks.put(peer.node().address(), peer.link() == PeerHealth.Link.DOWN ? 1 : 0);
         }
-        list.add(
-                "muster_swim_local_health",
-                "How much this node distrusts its own timing, 0 to 8.",
-                health.localHealth());
-        list.add("muster_swim_isolated", "1 while this node hears nobody.", health.isIsolated() ? 1 : 0);
-        list.add("muster_swim_suspicion_level", "How improbable a node's silence is.", "node", levels);
-        list.add("muster_swim_link_down", "1 while only others reach a node.", "node", brokenLinks);
-        list.add(
+        add("muster_swim_local_health", "How much this node distrusts its own timing, 0 to 8.", health.localHealth());
+        add("muster_swim_isolated", "1 while this node hears nobody.", health.isIsolated() ? 1 : 0);
+        add("muster_swim_suspicion_level", "How improbable a node's silence is.", "node", levels);
+        add("muster_swim_link_down", "1 while only others reach a node.", "node", brokenLinks);
+        add(
                 "muster_swim_events_total",
                 "What failure detection did, dropped and bounded.",
                 "event",
                 membership.metrics().counts());
     }
 
-    private static void entities(MetricList list, ShardingCounters counters) {
-        list.add("muster_entities", "Entities in memory.", counters.entities());
-        list.add("muster_entity_failures_total", "Handlers, timers and pipes that threw.", counters.failures());
-        list.add(
+    private void entities(ShardingCounters counters) {
+        add("muster_entities", "Entities in memory.", counters.entities());
+        add("muster_entity_failures_total", "Handlers, timers and pipes that threw.", counters.failures());
+        add(
                 "muster_entity_failed_writes_total",
                 "Writes the journal failed or refused, as entities saw them.",
                 counters.failedWrites());
-        list.add(
+        add(
                 "muster_entity_overloads_total",
                 "Requests refused because too many waited for one entity.",
                 counters.overloads());
-        list.add(
+        add(
                 "muster_malformed_frames_total",
                 "Messages dropped because their frame could not be read.",
                 counters.malformedFrames());
-        list.add(
+        add(
                 "muster_unserializable_messages_total",
                 "Requests refused because their value could not be decoded.",
                 counters.unserializableMessages());
-        deliveries(list, counters.deliveries());
+        deliveries(counters.deliveries());
     }
 
-    private static void deliveries(MetricList list, DeliveryCounters counters) {
-        list.add(
+    private void deliveries(DeliveryCounters counters) {
+        add(
                 "muster_delivery_fenced_total",
                 "Requests that were refused because too few members heard this node.",
                 counters.fenced());
-        list.add(
+        add(
                 "muster_delivery_strays_total",
                 "Requests of other nodes that came when their shard was not here any more.",
                 counters.strays());
-        list.add(
+        add(
                 "muster_delivery_undelivered_total",
                 "Requests that reached no entity, as it failed and stopped.",
                 counters.undelivered());
-        list.add(
+        add(
                 "muster_delivery_expired_asks_total",
                 "Asks that nobody answered in time, or whose node was removed.",
                 counters.expiredAsks());
-        list.add(
+        add(
                 "muster_delivery_unsent_total",
                 "Requests and answers that waited for a node when it was removed.",
                 counters.unsent());
-        list.add(
+        add(
                 "muster_delivery_lost_total",
                 "Requests and answers to this node that a broken connection lost.",
                 counters.lostOnTheWay());
-        list.add("muster_delivery_held", "Messages that wait here for the owner of their shard.", counters.held());
+        add("muster_delivery_held", "Messages that wait here for the owner of their shard.", counters.held());
     }
 
-    private static void journal(MetricList list, JournalMetrics metrics) {
-        list.add("muster_journal_written_events_total", "Events stored and acknowledged.", metrics.writtenEvents());
-        list.add("muster_journal_written_states_total", "States stored and acknowledged.", metrics.writtenStates());
-        list.add(
+    private void journal(JournalMetrics metrics) {
+        add("muster_journal_written_events_total", "Events stored and acknowledged.", metrics.writtenEvents());
+        add("muster_journal_written_states_total", "States stored and acknowledged.", metrics.writtenStates());
+        add(
                 "muster_journal_fenced_writes_total",
                 "Writes refused because another node had taken the entity over.",
                 metrics.fencedWrites());
-        list.add("muster_journal_failed_writes_total", "Writes that failed.", metrics.failedWrites());
-        list.add(
+        add("muster_journal_failed_writes_total", "Writes that failed.", metrics.failedWrites());
+        add(
                 "muster_journal_unclear_writes_total",
                 "Writes of which the store did not say in time what became of them, so that it was asked.",
                 metrics.unclearWrites());
-        list.add(
+        add(
                 "muster_journal_rejected_writes_total",
                 "Writes with an event or a state that could not be serialized.",
                 metrics.rejectedWrites());
-        list.add("muster_journal_writers", "Entities in memory whose events are written here.", metrics.writers());
+        add("muster_journal_writers", "Entities in memory whose events are written here.", metrics.writers());
     }
 
-    private static void stores(MetricList list, List<StoreFault> faults) {
+    private void stores(List<StoreFault> faults) {
         SortedMap<String, Integer> present = new TreeMap<>();
         for (StoreFault.Kind kind : StoreFault.Kind.values()) {
             present.put(kind.name().toLowerCase(Locale.ROOT), 0);
         }
         faults.forEach(fault -> present.put(fault.kind().name().toLowerCase(Locale.ROOT), 1));
-        list.add("muster_store_fault", "1 while the store takes no writes for this reason.", "kind", present);
+        add("muster_store_fault", "1 while the store takes no writes for this reason.", "kind", present);
     }
 
-    private static void replication(MetricList list, CrdtMetrics metrics) {
-        list.add("muster_crdt_sent_messages_total", "Messages of replicated data sent.", metrics.sentMessages());
-        list.add(
-                "muster_crdt_received_messages_total",
-                "Messages of replicated data accepted.",
-                metrics.receivedMessages());
-        list.add(
+    private void replication(CrdtMetrics metrics) {
+        add("muster_crdt_sent_messages_total", "Messages of replicated data sent.", metrics.sentMessages());
+        add("muster_crdt_received_messages_total", "Messages of replicated data accepted.", metrics.receivedMessages());
+        add(
                 "muster_crdt_dropped_messages_total",
                 "Messages of replicated data that were malformed or meant for another node.",
                 metrics.malformedFrames() + metrics.strayFrames());
-        list.add(
-                "muster_crdt_buffered_bytes",
-                "Replicated data sent and not yet acknowledged.",
-                metrics.bufferedBytes());
+        add("muster_crdt_buffered_bytes", "Replicated data sent and not yet acknowledged.", metrics.bufferedBytes());
     }
 
-    private static void streams(MetricList list, List<EventStream> streams) {
-        list.add(
+    private void streams(List<EventStream> streams) {
+        add(
                 "muster_event_stream_clients",
                 "Clients that listen to server-sent events.",
                 streams.stream().mapToInt(EventStream::clients).sum());
-        list.add(
+        add(
                 "muster_event_stream_dropped_total",
                 "Events dropped because a client was slow.",
                 streams.stream().mapToLong(EventStream::dropped).sum());
-        list.add(
+        add(
                 "muster_event_stream_cut_off_total",
                 "Clients cut off because they did not read.",
                 streams.stream().mapToLong(EventStream::cutOff).sum());
@@ -273,5 +258,15 @@ final class NodeMetrics {
 
     private static double seconds(Duration duration) {
         return duration.toMillis() / 1000.0;
+    }
+
+    private void add(String name, String help, Number value) {
+        add(name, help, "", Map.of("", value));
+    }
+
+    private void add(String name, String help, String label, Map<String, ? extends Number> values) {
+        SortedMap<String, Double> doubles = new TreeMap<>();
+        values.forEach((labelValue, value) -> doubles.put(labelValue, value.doubleValue()));
+        metrics.add(new Metric(name, help, label, doubles));
     }
 }

@@ -12,6 +12,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ledger.RetentionReader;
 import dev.muster.sharding.release.MessageRoles;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -141,27 +142,13 @@ final class SettingsReader {
             requireUnset(muster.getString("persistence.sqlite.file"));
             MessageRoles.of(merged); // which checks muster.largest-message
             RetentionReader.read(merged); // which checks muster.once
-            List<String> seeds = muster.getStringList("seeds");
-            NodeSettings.Network network = new NodeSettings.Network(
-                    new NodeSettings.Address(
-                            muster.getString("host"),
-                            muster.getInt("port"),
-                            muster.getString("bind-host"),
-                            muster.getInt("bind-port")),
-                    seeds,
-                    discovery(muster.getConfig("discovery"), muster.getInt("initial-nodes")),
-                    muster.getDuration("join-timeout"),
-                    builderTls == null ? tls(muster.getConfig("tls")) : builderTls,
-                    muster.getBoolean("insecure"));
-            seeds.forEach(seed -> AddressLine.read(seed)
-                    .faults()
-                    .forEach(
-                            fault -> log.warn("no node can be found by one of the addresses: muster.seeds {}", fault)));
             return new NodeSettings(
                     muster.getString("cluster-name"),
-                    network,
-                    profile(muster.getString("profile")),
-                    new NodeSettings.Storage(store(muster.getString("store")), Path.of(muster.getString("data"))),
+                    network(muster, builderTls),
+                    oneOf(Profile.values(), muster, "profile"),
+                    new NodeSettings.Storage(
+                            oneOf(NodeSettings.Storage.Store.values(), muster, "store"),
+                            Path.of(muster.getString("data"))),
                     new NodeSettings.Web(
                             muster.getString("web-host"),
                             muster.getInt("web-port"),
@@ -176,6 +163,25 @@ final class SettingsReader {
         } catch (ConfigException e) {
             throw new IllegalArgumentException(sentence(e), e);
         }
+    }
+
+    private static NodeSettings.Network network(Config muster, @Nullable TlsSettings builderTls) {
+        List<String> seeds = muster.getStringList("seeds");
+        NodeSettings.Network network = new NodeSettings.Network(
+                new NodeSettings.Address(
+                        muster.getString("host"),
+                        muster.getInt("port"),
+                        muster.getString("bind-host"),
+                        muster.getInt("bind-port")),
+                seeds,
+                discovery(muster),
+                muster.getDuration("join-timeout"),
+                builderTls == null ? tls(muster.getConfig("tls")) : builderTls,
+                muster.getBoolean("insecure"));
+        seeds.forEach(seed -> AddressLine.read(seed)
+                .faults()
+                .forEach(fault -> log.warn("no node can be found by one of the addresses: muster.seeds {}", fault)));
+        return network;
     }
 
     private static void requireUnset(String journalFile) {
@@ -212,40 +218,30 @@ final class SettingsReader {
                 + (origin.isEmpty() ? "" : ", in " + e.origin().description());
     }
 
-    private static Profile profile(String name) {
-        return switch (name.toLowerCase(Locale.ROOT)) {
-            case "local" -> Profile.LOCAL;
-            case "lan" -> Profile.LAN;
-            default -> throw new IllegalArgumentException("muster.profile must be local or lan, was " + name);
-        };
+    /** The constant that a setting names, in capitals or not. */
+    private static <E extends Enum<E>> E oneOf(E[] constants, Config muster, String key) {
+        String name = muster.getString(key);
+        List<String> names = Arrays.stream(constants)
+                .map(each -> each.name().toLowerCase(Locale.ROOT))
+                .toList();
+        int at = names.indexOf(name.toLowerCase(Locale.ROOT));
+        if (at < 0) {
+            int last = names.size() - 1;
+            throw new IllegalArgumentException(ROOT + "." + key + " must be "
+                    + String.join(", ", names.subList(0, last)) + " or " + names.get(last) + ", was " + name);
+        }
+        return constants[at];
     }
 
-    private static NodeSettings.Storage.Store store(String name) {
-        return switch (name.toLowerCase(Locale.ROOT)) {
-            case "sqlite" -> NodeSettings.Storage.Store.SQLITE;
-            case "cassandra" -> NodeSettings.Storage.Store.CASSANDRA;
-            default -> throw new IllegalArgumentException("muster.store must be sqlite or cassandra, was " + name);
-        };
-    }
-
-    private static NodeSettings.Discovery discovery(Config discovery, int initialNodes) {
+    private static NodeSettings.Discovery discovery(Config muster) {
+        Config discovery = muster.getConfig("discovery");
         return new NodeSettings.Discovery(
-                method(discovery.getString("method")),
+                oneOf(NodeSettings.Discovery.Method.values(), muster, "discovery.method"),
                 discovery.getString("dns-name"),
                 discovery.getInt("dns-port"),
                 discovery.getString("file"),
                 discovery.getDuration("interval"),
-                initialNodes);
-    }
-
-    private static NodeSettings.Discovery.Method method(String name) {
-        return switch (name.toLowerCase(Locale.ROOT)) {
-            case "seeds" -> NodeSettings.Discovery.Method.SEEDS;
-            case "dns" -> NodeSettings.Discovery.Method.DNS;
-            case "file" -> NodeSettings.Discovery.Method.FILE;
-            default ->
-                throw new IllegalArgumentException("muster.discovery.method must be seeds, dns or file, was " + name);
-        };
+                muster.getInt("initial-nodes"));
     }
 
     private static @Nullable TlsSettings tls(Config tls) {
