@@ -3,7 +3,7 @@ package dev.muster.runtime;
 import dev.muster.membership.downing.DecisionText;
 import dev.muster.runtime.health.PrometheusText;
 import dev.muster.runtime.health.Readiness;
-import dev.muster.runtime.web.Json;
+import dev.muster.runtime.web.PageJson;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.WebResponse;
 import java.util.List;
@@ -37,11 +37,17 @@ final class StandardRoutes {
         if (faults.isEmpty()) {
             return WebResponse.json("{\"status\":\"ready\",\"failing\":[]}");
         }
-        List<String> failing = faults.stream()
-                .map(fault ->
-                        "{\"check\":" + Json.quote(fault.check()) + ",\"detail\":" + Json.quote(fault.detail()) + "}")
-                .toList();
-        String document = "{\"status\":\"not ready\",\"failing\":[" + String.join(",", failing) + "]}";
+        String document = PageJson.object(json -> {
+            json.writeStringField("status", "not ready");
+            json.writeArrayFieldStart("failing");
+            for (Readiness.Fault fault : faults) {
+                json.writeStartObject();
+                json.writeStringField("check", fault.check());
+                json.writeStringField("detail", fault.detail());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+        });
         return WebResponse.of(503, "application/json", document);
     }
 

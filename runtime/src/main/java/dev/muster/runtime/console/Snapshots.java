@@ -1,12 +1,11 @@
 package dev.muster.runtime.console;
 
+import com.fasterxml.jackson.databind.util.RawValue;
 import dev.muster.runtime.admin.AdminJson;
-import dev.muster.runtime.web.Json;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -31,14 +30,14 @@ final class Snapshots {
     synchronized Texts now() {
         long nowNanos = System.nanoTime();
         if (last == null || nowNanos - takenNanos >= INTERVAL_NANOS) {
-            StringJoiner counts = new StringJoiner(",", "{", "}");
-            StringJoiner full = new StringJoiner(",", "{", "}");
+            Map<String, RawValue> counts = new TreeMap<>();
+            Map<String, RawValue> full = new TreeMap<>();
             parts.forEach((name, part) -> {
                 Texts texts = part.get(nowNanos);
-                counts.add(Json.quote(name) + ":" + texts.counts());
-                full.add(Json.quote(name) + ":" + texts.full());
+                counts.put(name, new RawValue(texts.counts()));
+                full.put(name, new RawValue(texts.full()));
             });
-            last = new Texts(counts.toString(), full.toString());
+            last = new Texts(AdminJson.write(counts), AdminJson.write(full));
             takenNanos = nowNanos;
         }
         return last;

@@ -1,9 +1,11 @@
 package dev.muster.runtime.web;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.crdt.Presence.Cause;
 import dev.muster.crdt.Presence.Change;
 import dev.muster.crdt.Presence.Diff;
 import dev.muster.crdt.Presence.Entry;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +23,7 @@ public final class PresenceJson {
 
     /** Who is present, for {@code Presence.syncState}. */
     public static String state(Collection<Entry> entries) {
-        Map<String, List<Entry>> byKey =
-                entries.stream().collect(Collectors.groupingBy(Entry::key, TreeMap::new, Collectors.toList()));
-        return byKey.entrySet().stream()
-                .map(sessions -> Json.quote(sessions.getKey()) + ":{\"metas\":["
-                        + sessions.getValue().stream().map(PresenceJson::meta).collect(Collectors.joining(",")) + "]}")
-                .collect(Collectors.joining(",", "{", "}"));
+        return PageJson.object(json -> write(json, entries));
     }
 
     /** What changed, for {@code Presence.syncDiff}: {@code {"joins":{...},"leaves":{...}}}. */
@@ -37,20 +34,34 @@ public final class PresenceJson {
                 .filter(change -> change.cause() != Cause.UPDATED)
                 .map(Change::entry)
                 .toList();
-        return "{\"joins\":" + state(joined) + ",\"leaves\":" + state(left) + "}";
-    }
-
-    private static String meta(Entry entry) {
-        StringBuilder meta = new StringBuilder("{").append(member(REFERENCE, entry.session()));
-        entry.metadata().forEach((name, value) -> {
-            if (!name.equals(REFERENCE)) {
-                meta.append(',').append(member(name, value));
-            }
+        return PageJson.object(json -> {
+            json.writeObjectFieldStart("joins");
+            write(json, joined);
+            json.writeEndObject();
+            json.writeObjectFieldStart("leaves");
+            write(json, left);
+            json.writeEndObject();
         });
-        return meta.append('}').toString();
     }
 
-    private static String member(String name, String value) {
-        return Json.quote(name) + ":" + Json.quote(value);
+    private static void write(JsonGenerator json, Collection<Entry> entries) throws IOException {
+        Map<String, List<Entry>> byKey =
+                entries.stream().collect(Collectors.groupingBy(Entry::key, TreeMap::new, Collectors.toList()));
+        for (var sessions : byKey.entrySet()) {
+            json.writeObjectFieldStart(sessions.getKey());
+            json.writeArrayFieldStart("metas");
+            for (Entry entry : sessions.getValue()) {
+                json.writeStartObject();
+                json.writeStringField(REFERENCE, entry.session());
+                for (var member : entry.metadata().entrySet()) {
+                    if (!member.getKey().equals(REFERENCE)) {
+                        json.writeStringField(member.getKey(), member.getValue());
+                    }
+                }
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        }
     }
 }

@@ -45,8 +45,11 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
 
     /** A problem document (RFC 9457) with {@code detail} as its sentence. */
     public static WebResponse problem(int status, String detail) {
-        String document = "{\"status\":" + status + ",\"title\":" + Json.quote(title(status)) + ",\"detail\":"
-                + Json.quote(detail) + "}";
+        String document = PageJson.object(json -> {
+            json.writeNumberField("status", status);
+            json.writeStringField("title", title(status));
+            json.writeStringField("detail", detail);
+        });
         return of(status, "application/problem+json", document);
     }
 
