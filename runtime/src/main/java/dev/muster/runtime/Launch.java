@@ -75,6 +75,8 @@ record Launch(
             PluginSettings.check(config);
             WithoutEffect.in(settings).forEach(log::warn);
             WithoutEffect.beside(application.root().keySet()).forEach(log::warn);
+            WithoutEffect.misspelt(System.getProperties().stringPropertyNames(), values.keySet())
+                    .forEach(log::warn);
             WithoutEffect.replaced(application, config).forEach(log::warn);
             return new Launch(settings, config, types, protocol, Hello.Journal.NONE);
         } catch (IllegalArgumentException | IllegalStateException | ConfigException e) {

@@ -70,6 +70,11 @@ final class SettingsReader {
         return new SettingsReader(reference);
     }
 
+    /** The keys that exist, without those that only a system property has. */
+    static Set<String> keys() {
+        return known(ConfigFactory.defaultReferenceUnresolved().resolve()).keySet();
+    }
+
     /**
      * All sources as one configuration, the first that knows a key wins.
      *

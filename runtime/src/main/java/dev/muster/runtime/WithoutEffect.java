@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Finds what was set and does nothing, or not what it seems to do: a sentence each, as the node starts all the same. */
 final class WithoutEffect {
@@ -24,6 +25,10 @@ final class WithoutEffect {
             "pekko.cluster.downing-provider-class", "muster.downing.strategy",
             "pekko.persistence.journal.plugin", "muster.store",
             "pekko.persistence.snapshot-store.plugin", "muster.store"));
+
+    /** System properties that the launcher, the test kit and the like read, and no node. */
+    private static final Pattern OF_TOOLS =
+            Pattern.compile("muster\\.((demo|test|testkit|bench|simulation)\\..*|cassandra\\.jars)");
 
     private WithoutEffect() {}
 
@@ -78,6 +83,32 @@ final class WithoutEffect {
                         + " has no effect in application.conf or as a system"
                         + " property: settings there are named as muster.port is, in small letters and with dots")
                 .toList();
+    }
+
+    /**
+     * Looks among the names of system properties for those below {@code muster} that are no settings. They cannot stop the start, as an application
+     * may have such properties of its own.
+     *
+     * @param given the keys that the builder sets; Spring Boot gives it those of properties that are spelt in its way
+     */
+    static List<String> misspelt(Set<String> properties, Set<String> given) {
+        List<String> ours = properties.stream()
+                .filter(name ->
+                        name.startsWith("muster.") && !OF_TOOLS.matcher(name).matches())
+                .sorted()
+                .toList();
+        Set<String> known = ours.isEmpty() ? Set.of() : SettingsReader.keys();
+        return ours.stream()
+                .filter(name -> !known.contains(name))
+                .filter(name -> given.stream()
+                        .noneMatch(key -> known.contains(key) && letters(key).equals(letters(name))))
+                .map(name -> "the system property " + WrittenValue.text(name)
+                        + " is no setting of Muster; did you mean " + Nearest.to(name, known) + "?")
+                .toList();
+    }
+
+    private static String letters(String key) {
+        return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z.]", "");
     }
 
     /** Looks for settings of Pekko that say something else than what the node runs with. */

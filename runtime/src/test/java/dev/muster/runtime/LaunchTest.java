@@ -108,6 +108,25 @@ class LaunchTest {
     }
 
     @Test
+    void a_system_property_is_said_unless_a_node_a_tool_or_spring_boot_reads_it() {
+        Set<String> properties = Set.of(
+                "muster.port",
+                "muster.prot",
+                "muster.joinTimeout",
+                "muster.seeds[0]",
+                "muster.webPort",
+                "muster.demo.folder",
+                "muster.test.forks",
+                "muster.persistence.sqlite.journal.circuit-breaker.call-timeout",
+                "mustering");
+
+        assertThat(WithoutEffect.misspelt(properties, Set.of("muster.join-timeout", "muster.seeds", "muster.prot")))
+                .containsExactly(
+                        "the system property muster.prot is no setting of Muster; did you mean muster.port?",
+                        "the system property muster.webPort is no setting of Muster; did you mean muster.web-port?");
+    }
+
+    @Test
     void a_setting_of_pekko_that_the_node_sets_itself_is_said() {
         Config application = ConfigFactory.parseString("""
                 pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:7355"]

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
@@ -41,6 +42,24 @@ class NodeLogTest {
     void stop() {
         root.setLevel(usual);
         root.detachAppender(appender);
+    }
+
+    @Test
+    void a_misspelt_system_property_is_named_and_the_node_starts() {
+        System.setProperty("muster.join-timeuot", "5s");
+        ConfigFactory.invalidateCaches();
+        try {
+            Node.named("demo").start().close();
+        } finally {
+            System.clearProperty("muster.join-timeuot");
+            ConfigFactory.invalidateCaches();
+        }
+
+        assertThat(lines)
+                .filteredOn(line -> line.getLevel().equals(Level.WARN))
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsOnlyOnce(
+                        "the system property muster.join-timeuot is no setting of Muster; did you mean muster.join-timeout?");
     }
 
     @Test
