@@ -1,30 +1,17 @@
 package dev.muster.persistence;
 
 import com.typesafe.config.Config;
-import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.stream.javadsl.Source;
 
 /** Finds the log of an actor system's journal, once. */
-final class EventLogs implements Extension, EventLog {
+record EventLogs(EventLog log) implements Extension {
     private static final Id ID = new Id();
 
-    private final EventLog log;
-
-    private EventLogs(EventLog log) {
-        this.log = log;
-    }
-
     static EventLog of(ClassicActorSystemProvider system) {
-        return ID.get(system);
-    }
-
-    @Override
-    public Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after) {
-        return log.events(entityType, slices, after);
+        return ID.get(system).log();
     }
 
     private static EventLog make(ExtendedActorSystem system) {

@@ -66,13 +66,15 @@ public final class CassandraJournal extends AsyncWriteJournal {
     @Override
     public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> messages) {
         return new EncodedWrites(messages, serialization, metrics)
-                .storedBy((persistenceId, events) -> counted(write(own(persistenceId), events), events.size()));
+                .storedBy((persistenceId, events) ->
+                        EncodedWrites.counted(metrics, write(own(persistenceId), events), events.size()));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-        return Stages.doneForPekko(counted(own(persistenceId).log().thenCompose(log -> log.delete(toSequenceNr)), 0));
+        return Stages.doneForPekko(EncodedWrites.counted(
+                metrics, own(persistenceId).log().thenCompose(log -> log.delete(toSequenceNr)), 0));
     }
 
     @Override
@@ -169,16 +171,6 @@ public final class CassandraJournal extends AsyncWriteJournal {
         String type = end < 0 ? persistenceId : persistenceId.substring(0, end);
         boolean isOurs = end < 0 && persistenceId.startsWith("muster:");
         return isOurs || session.settings().isEachWriteFenced(type) ? Fencing.EVERY_WRITE : Fencing.AT_RECOVERY;
-    }
-
-    private CompletableFuture<Boolean> counted(CompletableFuture<Boolean> write, int events) {
-        return write.whenComplete((done, failure) -> {
-            if (failure == null) {
-                metrics.countWritten(events);
-            } else {
-                metrics.countFailure(Stages.cause(failure));
-            }
-        });
     }
 
     /** What a journal holds for an id that is written here. Thread safe. */

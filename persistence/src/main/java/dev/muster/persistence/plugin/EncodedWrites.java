@@ -38,4 +38,15 @@ public final class EncodedWrites {
                         ? CompletableFuture.completedFuture(verdicts)
                         : store.apply(persistenceId, events).thenApply(stored -> verdicts));
     }
+
+    /** Counts a write of so many events, or a deletion, by its outcome. */
+    public static <T> CompletableFuture<T> counted(JournalMetrics metrics, CompletableFuture<T> write, int events) {
+        return write.whenComplete((done, failure) -> {
+            if (failure == null) {
+                metrics.countWritten(events);
+            } else {
+                metrics.countFailure(Stages.cause(failure));
+            }
+        });
+    }
 }

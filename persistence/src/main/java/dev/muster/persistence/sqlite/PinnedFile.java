@@ -1,6 +1,5 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The one file that a store serves. The first connection finds out which that is, or makes it; whatever stands at the path later, no other
@@ -20,7 +18,6 @@ import org.slf4j.Logger;
  * one, and no process deletes the log. Thread safe.
  */
 final class PinnedFile implements AutoCloseable {
-    private static final Logger LOG = OneLineLogger.of(PinnedFile.class);
     private static final List<String> ENDINGS = List.of("", "-wal", "-shm");
 
     private final SqliteSettings settings;
@@ -89,11 +86,7 @@ final class PinnedFile implements AutoCloseable {
         pin = null;
         parts = List.of();
         if (open != null) {
-            try {
-                open.close();
-            } catch (SQLException failed) {
-                LOG.warn("[{}] was not closed cleanly", settings.file(), failed);
-            }
+            open.abandon();
         }
     }
 

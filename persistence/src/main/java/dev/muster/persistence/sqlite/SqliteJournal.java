@@ -51,10 +51,10 @@ public final class SqliteJournal extends AsyncWriteJournal {
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
         long heldEpoch = heldEpoch(persistenceId);
-        CompletableFuture<Integer> deletion = store.read(
+        CompletableFuture<Boolean> deletion = store.read(
                         statements -> EventTable.ordinalOf(statements, persistenceId, toSequenceNr))
                 .thenCompose(ordinal -> delete(persistenceId, heldEpoch, toSequenceNr, ordinal));
-        return Stages.doneForPekko(counted(deletion));
+        return Stages.doneForPekko(EncodedWrites.counted(metrics, deletion, 0));
     }
 
     @Override
@@ -79,16 +79,17 @@ public final class SqliteJournal extends AsyncWriteJournal {
                 }));
     }
 
-    private CompletableFuture<Integer> store(String persistenceId, List<EncodedEvent> events) {
+    private CompletableFuture<Boolean> store(String persistenceId, List<EncodedEvent> events) {
         long heldEpoch = heldEpoch(persistenceId);
-        return counted(store.write(statements -> {
+        CompletableFuture<Boolean> write = store.write(statements -> {
             EventTable.insert(statements, persistenceId, heldEpoch, events);
-            return events.size();
-        }));
+            return true;
+        });
+        return EncodedWrites.counted(metrics, write, events.size());
     }
 
     /** Deletes an event and all before it, in portions between which others can write. */
-    private CompletableFuture<Integer> delete(String persistenceId, long heldEpoch, long toSequenceNr, long ordinal) {
+    private CompletableFuture<Boolean> delete(String persistenceId, long heldEpoch, long toSequenceNr, long ordinal) {
         return store.write(statements -> {
                     if (toSequenceNr < Long.MAX_VALUE) {
                         EventTable.countOnFrom(statements, persistenceId, heldEpoch, toSequenceNr);
@@ -96,19 +97,8 @@ public final class SqliteJournal extends AsyncWriteJournal {
                     return EventTable.delete(statements, persistenceId, heldEpoch, ordinal);
                 })
                 .thenCompose(isDone -> isDone
-                        ? CompletableFuture.completedFuture(0)
+                        ? CompletableFuture.completedFuture(true)
                         : delete(persistenceId, heldEpoch, toSequenceNr, ordinal));
-    }
-
-    /** Counts a write by its outcome; its result is the number of events it stored. */
-    private CompletableFuture<Integer> counted(CompletableFuture<Integer> write) {
-        return write.whenComplete((events, failure) -> {
-            if (failure == null) {
-                metrics.countWritten(events);
-            } else {
-                metrics.countFailure(Stages.cause(failure));
-            }
-        });
     }
 
     private long heldEpoch(String persistenceId) {

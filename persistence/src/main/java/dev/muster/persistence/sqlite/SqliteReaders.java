@@ -76,7 +76,7 @@ final class SqliteReaders implements AutoCloseable {
         }
         synchronized (idle) {
             isClosed = true;
-            idle.forEach(SqliteReaders::closeQuietly);
+            idle.forEach(Statements::abandon);
             idle.clear();
         }
     }
@@ -93,7 +93,7 @@ final class SqliteReaders implements AutoCloseable {
             future.complete(result);
         } catch (Throwable failed) { // Pekko's serialization throws checked exceptions that it does not declare
             if (statements != null) {
-                closeQuietly(statements);
+                statements.abandon();
             }
             future.completeExceptionally(failed instanceof SQLException sql ? explained(sql) : failed);
         }
@@ -121,14 +121,6 @@ final class SqliteReaders implements AutoCloseable {
                 return;
             }
         }
-        closeQuietly(statements);
-    }
-
-    private static void closeQuietly(Statements statements) {
-        try {
-            statements.close();
-        } catch (SQLException ignored) {
-            // The connection is given up anyway, and nothing was written on it.
-        }
+        statements.abandon();
     }
 }

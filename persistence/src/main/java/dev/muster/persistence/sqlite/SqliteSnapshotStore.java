@@ -74,13 +74,8 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return write(statements -> statements.update(
-                "DELETE FROM snapshot WHERE " + SELECTION,
-                persistenceId,
-                criteria.minSequenceNr(),
-                criteria.maxSequenceNr(),
-                criteria.minTimestamp(),
-                criteria.maxTimestamp()));
+        return write(statements ->
+                statements.update("DELETE FROM snapshot WHERE " + SELECTION, selection(persistenceId, criteria)));
     }
 
     static Optional<SelectedSnapshot> load(
@@ -93,13 +88,13 @@ public final class SqliteSnapshotStore extends SnapshotStore {
                 "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload, metadata_serializer_id,"
                         + " metadata_manifest, metadata FROM snapshot WHERE " + SELECTION
                         + " ORDER BY sequence_nr DESC LIMIT 1",
-                persistenceId,
-                criteria.minSequenceNr(),
-                criteria.maxSequenceNr(),
-                criteria.minTimestamp(),
-                criteria.maxTimestamp())) {
+                selection(persistenceId, criteria))) {
             return row.next() ? Optional.of(selected(serialization, persistenceId, row)) : Optional.empty();
         }
+    }
+
+    private static Object[] selection(String id, SnapshotSelectionCriteria of) {
+        return new Object[] {id, of.minSequenceNr(), of.maxSequenceNr(), of.minTimestamp(), of.maxTimestamp()};
     }
 
     private static SelectedSnapshot selected(Serialization serialization, String persistenceId, ResultSet row)

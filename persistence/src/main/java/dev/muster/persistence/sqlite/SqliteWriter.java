@@ -232,11 +232,7 @@ final class SqliteWriter implements AutoCloseable {
         Statements open = current;
         current = null;
         if (open != null) {
-            try {
-                open.close();
-            } catch (SQLException failed) {
-                LOG.warn("[{}] was not closed cleanly", settings.file(), failed);
-            }
+            open.abandon();
         }
     }
 

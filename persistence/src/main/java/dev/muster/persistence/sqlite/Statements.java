@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.log.OneLineLogger;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -10,12 +11,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteOpenMode;
 
 /** One connection with its prepared statements. For one thread at a time. */
 public final class Statements implements AutoCloseable {
+    private static final Logger LOG = OneLineLogger.of(Statements.class);
     private static final int NATIVE_WAIT_MILLIS = 250;
     /** Writers of several processes take turns by chance; who looks often is not left out for long. */
     private static final Duration BETWEEN_ATTEMPTS = Duration.ofNanos(500_000);
@@ -127,6 +130,15 @@ public final class Statements implements AutoCloseable {
     @Override
     public void close() throws SQLException {
         connection.close();
+    }
+
+    /** Closes a connection that is given up, and logs if that fails. */
+    void abandon() {
+        try {
+            close();
+        } catch (SQLException failed) {
+            LOG.warn("[{}] was not closed cleanly", settings.file(), failed);
+        }
     }
 
     private PreparedStatement bind(String sql, @Nullable Object... values) throws SQLException {
