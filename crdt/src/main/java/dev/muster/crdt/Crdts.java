@@ -85,7 +85,7 @@ public final class Crdts implements Values, AutoCloseable {
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
         this.store = new Store(self.uid(), clock, System::currentTimeMillis);
         this.watching = new Watching(blocking, new ReplicationOfHandles());
-        this.values = new StoreValues(store, watching, null);
+        this.values = new StoreValues.Outermost(store, watching);
         this.topics = new Topics(self, store, watching, settings.hideAfter(), System::nanoTime);
         this.tallies = new Tallies();
         var surroundings = new ReplicatorActor.Surroundings(topics, new MemberRoles(() -> rolesIn(cluster)), log);

@@ -1,5 +1,6 @@
 package dev.muster.crdt;
 
+import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Deletion;
 import dev.muster.crdt.keyspace.Slot;
 import dev.muster.crdt.keyspace.Store;
@@ -11,8 +12,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /** A map handle over its slot; its values are those below its key. */
-record SlotMap(Slot slot, Store store, Watching watching, StoreValues values)
-        implements MapHandle, SlotHandle<Set<String>> {
+record SlotMap(Slot slot, Store store, Watching watching) implements MapHandle, StoreValues, SlotHandle<Set<String>> {
     @Override
     public Set<String> fields() {
         Set<String> fields = new LinkedHashSet<>();
@@ -40,32 +40,12 @@ record SlotMap(Slot slot, Store store, Watching watching, StoreValues values)
         return watching.watch(slot, this::fields, listener);
     }
 
+    @Override
+    public Key map() {
+        return slot.key();
+    }
+
     private AWMap now() {
         return new AWMap(store.shard(slot.shard()), slot.key());
-    }
-
-    @Override
-    public Counters counters() {
-        return values.counters();
-    }
-
-    @Override
-    public Sets sets() {
-        return values.sets();
-    }
-
-    @Override
-    public Registers registers() {
-        return values.registers();
-    }
-
-    @Override
-    public Flags flags() {
-        return values.flags();
-    }
-
-    @Override
-    public Maps maps() {
-        return values.maps();
     }
 }

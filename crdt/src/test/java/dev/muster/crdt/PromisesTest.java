@@ -116,7 +116,7 @@ class PromisesTest {
         Replica(Type type, Store store) {
             this.type = type;
             this.store = store;
-            this.handle = handle(type, new StoreValues(store, Handles.watching(Runnable::run), null));
+            this.handle = handle(type, new StoreValues.Outermost(store, Handles.watching(Runnable::run)));
         }
 
         void pull(Replica other) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class StoreValuesTest {
     private final Store store = new Store(1, new HybridClock(60_000), () -> 1_700_000_000_000L);
-    private final StoreValues values = new StoreValues(store, Handles.watching(Runnable::run), null);
+    private final StoreValues values = new StoreValues.Outermost(store, Handles.watching(Runnable::run));
 
     @Test
     void a_map_holds_values_of_all_types_and_maps_and_knows_those_that_something_was_written_to() {
@@ -138,7 +138,7 @@ class StoreValuesTest {
         other.join(shard, store.shard(shard).whole());
         List<Integer> here = new ArrayList<>();
         List<Integer> there = new ArrayList<>();
-        new StoreValues(other, Handles.watching(Runnable::run), null)
+        new StoreValues.Outermost(other, Handles.watching(Runnable::run))
                 .maps()
                 .get("map")
                 .sets()
