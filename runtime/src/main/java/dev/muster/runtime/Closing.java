@@ -10,9 +10,6 @@ final class Closing implements AutoCloseable {
 
     private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
 
-    /** Nothing is open. */
-    public Closing() {}
-
     /** Remembers {@code resource} and gives it back. */
     public synchronized <T extends AutoCloseable> T add(T resource) {
         opened.push(resource);

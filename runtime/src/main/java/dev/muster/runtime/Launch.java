@@ -13,7 +13,6 @@ import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.runtime.join.CommonValues;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.JournalProof;
-import dev.muster.runtime.join.JournalUse;
 import dev.muster.runtime.join.ProtocolExcerpt;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
@@ -127,8 +126,8 @@ record Launch(
     }
 
     /** Whether this node writes to the journal. */
-    public JournalUse journalUse() {
-        return hasDurableKeys() || types.stream().anyMatch(Launch::writes) ? JournalUse.NEEDED : JournalUse.NOT_NEEDED;
+    boolean needsJournal() {
+        return hasDurableKeys() || types.stream().anyMatch(Launch::writes);
     }
 
     private static boolean writes(EntityType<?> type) {
@@ -144,10 +143,12 @@ record Launch(
      * @throws StartFailure if something cannot be used
      */
     public Launch checked() {
-        Hello.Journal found = Preflight.check(settings, config, journalUse());
-        return found.equals(Hello.Journal.NONE)
-                ? this
-                : new Launch(settings, NodeConfig.withJournal(config, found), types, protocol, found);
+        Preflight.checkNetwork(settings);
+        if (!needsJournal()) {
+            return this;
+        }
+        Hello.Journal found = Preflight.checkJournal(settings, config);
+        return new Launch(settings, NodeConfig.withJournal(config, found), types, protocol, found);
     }
 
     /**
@@ -156,7 +157,7 @@ record Launch(
      * @throws StartFailure if it cannot be used
      */
     JournalProof openJournal(Closing closing) {
-        if (journalUse() == JournalUse.NOT_NEEDED || settings.storage().store() != NodeSettings.Storage.Store.SQLITE) {
+        if (!needsJournal() || settings.storage().store() != NodeSettings.Storage.Store.SQLITE) {
             return new JournalProof(null);
         }
         try {
@@ -168,7 +169,7 @@ record Launch(
 
     /** Where entities keep what they store, and what is there, for the log. */
     String journal(Optional<String> contents) {
-        if (journalUse() == JournalUse.NOT_NEEDED) {
+        if (!needsJournal()) {
             return "no journal, as no entity stores anything";
         }
         return settings.storage().store() == NodeSettings.Storage.Store.SQLITE

@@ -93,8 +93,8 @@ public final class Node implements AutoCloseable {
         this.parts = parts;
         this.closing = closing;
         this.consumers = consumers;
-        this.callers = Callers.of(parts.system());
-        this.coordination = setup == null ? null : setup.attach(parts.system(), parts.sharding());
+        this.callers = Callers.of(parts.system);
+        this.coordination = setup == null ? null : setup.attach(parts.system, parts.sharding);
         this.pages = new NodePages(this, parts, ownPages);
         parts.requireHealth(readiness);
         readiness.require("staying", () -> callers.isClosing() ? Optional.of("this node leaves") : Optional.empty());
@@ -115,37 +115,37 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if this node was not started with the type, or the id is not usable
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return parts.sharding().entity(type, id);
+        return parts.sharding.entity(type, id);
     }
 
     /** The node that hosts an entity or would host it; empty if its shard has no host yet. Does not start the entity. */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
-        return parts.sharding().where(type, id);
+        return parts.sharding.where(type, id);
     }
 
     /** The entities of a type that get the most messages on this node, hottest first; see {@link Sharding#hot}. */
     public List<HotEntity> hot(Class<?> type) {
-        return parts.sharding().hot(type);
+        return parts.sharding.hot(type);
     }
 
     /** The entities of a type on this node whose stored messages wait for their answers; see {@link Sharding#unanswered}. */
     public List<UnansweredMessages> unanswered(Class<?> type) {
-        return parts.sharding().unanswered(type);
+        return parts.sharding.unanswered(type);
     }
 
     /** The workflows of a type that are stuck on this node, by their ids; see {@link Sharding#stuck}. */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
-        return parts.sharding().stuck(type);
+        return parts.sharding.stuck(type);
     }
 
     /** The shards of a type as this node sees them: owners, entities, rates, hand-offs under way. */
     public List<ShardView> shards(Class<?> type) {
-        return parts.sharding().shards(type);
+        return parts.sharding.shards(type);
     }
 
     /** What all entities of a type have stored, wherever they live, to build views from it; see {@link EntityEvents}. */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
-        return new EntityEvents<>(EventLog.of(parts.system()), parts.sharding(), type, Slices.ALL);
+        return new EntityEvents<>(EventLog.of(parts.system), parts.sharding, type, Slices.ALL);
     }
 
     /**
@@ -189,17 +189,17 @@ public final class Node implements AutoCloseable {
 
     /** Replicated counters: written here at once, seen elsewhere soon. */
     public Counters counters() {
-        return parts.crdts().counters();
+        return parts.crdts.counters();
     }
 
     /** Replicated sets. */
     public Sets sets() {
-        return parts.crdts().sets();
+        return parts.crdts.sets();
     }
 
     /** Replicated registers. */
     public Registers registers() {
-        return parts.crdts().registers();
+        return parts.crdts.registers();
     }
 
     /**
@@ -207,7 +207,7 @@ public final class Node implements AutoCloseable {
      * dev.muster.crdt.LevelNotReached} if they do not say so in time.
      */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
-        return parts.crdts().flush(level, timeout);
+        return parts.crdts.flush(level, timeout);
     }
 
     /**
@@ -215,42 +215,42 @@ public final class Node implements AutoCloseable {
      * dev.muster.crdt.Crdts#catchUp}.
      */
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
-        return parts.crdts().catchUp(token, timeout);
+        return parts.crdts.catchUp(token, timeout);
     }
 
     /** Replicated flags. */
     public Flags flags() {
-        return parts.crdts().flags();
+        return parts.crdts.flags();
     }
 
     /** Replicated maps, whose values are replicated counters, sets, registers, flags and maps. */
     public Maps maps() {
-        return parts.crdts().maps();
+        return parts.crdts.maps();
     }
 
     /** Replicated counters that never fall below zero. */
     public BoundedCounters boundedCounters() {
-        return parts.crdts().boundedCounters();
+        return parts.crdts.boundedCounters();
     }
 
     /** Who is present on one topic. */
     public Presence presence(String topic) {
-        return parts.crdts().presence(topic);
+        return parts.crdts.presence(topic);
     }
 
     /** The cluster as this node sees it. */
     public Membership membership() {
-        return parts.membership();
+        return parts.membership;
     }
 
     /** This node as a member. */
     public Member self() {
-        return parts.membership().self();
+        return parts.membership.self();
     }
 
     /** What has happened on this node; applications may record, too. */
     public Timeline timeline() {
-        return parts.timeline();
+        return parts.timeline;
     }
 
     /** Conditions under which {@code /ready} says so; applications may add their own. */
@@ -265,7 +265,7 @@ public final class Node implements AutoCloseable {
 
     /** The actor system underneath, for what Muster does not cover. Stop the node by {@link #close}, not through this. */
     public ActorSystem<?> system() {
-        return parts.system();
+        return parts.system;
     }
 
     /**
@@ -337,19 +337,16 @@ public final class Node implements AutoCloseable {
         Closing closing = new Closing();
         try {
             Node node = new Node(NodeParts.open(launch, closing), closing, consumers, setup, pages);
-            consumers.attach(node, node.parts.sharding()::storedName);
+            consumers.attach(node, node.parts.sharding::storedName);
             node.pages.serve(closing);
             node.parts.join(deadline);
             consumers.start(node);
             return node;
-        } catch (JoinDeadline.Dissolved dissolved) {
-            closing.close();
-            throw dissolved;
-        } catch (RuntimeException e) {
-            closing.close();
-            throw launch.failure(e);
         } catch (Throwable e) {
             closing.close();
+            if (e instanceof RuntimeException failed && !(e instanceof JoinDeadline.Dissolved)) {
+                throw launch.failure(failed);
+            }
             throw e;
         }
     }

@@ -49,16 +49,16 @@ final class NodeMetrics {
         members();
         detection(node.membership());
         add("muster_local_shards", "Shards this node hosts.", "type", parts.localShards());
-        entities(parts.sharding().counters());
+        entities(parts.sharding.counters());
         add(
                 "muster_entity_unanswered_messages",
                 "Messages that entities in memory have stored for others, and that are not answered yet.",
-                parts.sharding().unansweredMessages());
+                parts.sharding.unansweredMessages());
         add(
                 "muster_workflows_stuck",
                 "Workflows that try again and again on this node, until that works or a person decides.",
                 "type",
-                parts.sharding().stuckWorkflows());
+                parts.sharding.stuckWorkflows());
         add(
                 "muster_consumer_lag_seconds",
                 "How long the next event of a consumer has waited, on this node.",
@@ -72,7 +72,7 @@ final class NodeMetrics {
         journal(JournalMetrics.of(node.system()));
         journalSize();
         stores(StoreHealth.of(node.system()).faults());
-        replication(parts.crdts().metrics());
+        replication(parts.crdts.metrics());
         streams(streams);
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
@@ -126,7 +126,7 @@ final class NodeMetrics {
         add(
                 "muster_lease_seconds",
                 "How long this node may act if nobody renews its lease; 0 when it may not.",
-                seconds(parts.lease().left()));
+                seconds(parts.lease.left()));
     }
 
     private void detection(Membership membership) {

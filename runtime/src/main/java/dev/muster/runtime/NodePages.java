@@ -29,7 +29,7 @@ final class NodePages {
         this.parts = parts;
         this.own = own;
         try {
-            this.token = Token.in(parts.system().settings().config().getString("muster.web-token-file"));
+            this.token = Token.in(parts.system.settings().config().getString("muster.web-token-file"));
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
@@ -37,7 +37,7 @@ final class NodePages {
 
     /** Answers operators who ask through other members, and starts the node's own server if the settings ask for one. */
     void serve(Closing closing) {
-        AdminRoutes.answerMembers(node, parts.sharding(), parts.lease(), parts.types(), Version.text());
+        AdminRoutes.answerMembers(node, parts.sharding, parts.lease, parts.types(), Version.text());
         NodeSettings.Web settings = parts.settings().web();
         if (settings.port() < 0) {
             return;
@@ -80,7 +80,7 @@ final class NodePages {
             new StandardRoutes(node).addTo(filled);
             own.accept(node, filled);
             new AdminRoutes(node, parts.types()).addTo(filled);
-            new ConsoleRoutes(node, parts.sharding(), parts.crdts(), parts.lease(), parts.types()).addTo(filled);
+            new ConsoleRoutes(node, parts.sharding, parts.crdts, parts.lease, parts.types()).addTo(filled);
             routes = filled;
         }
         return filled;

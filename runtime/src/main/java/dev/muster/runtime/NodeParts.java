@@ -20,7 +20,6 @@ import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.join.Joining;
 import dev.muster.runtime.join.JournalProof;
-import dev.muster.runtime.join.JournalUse;
 import dev.muster.runtime.timeline.Timeline;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
@@ -67,17 +66,17 @@ final class NodeParts {
     private static final Duration SHARD_WATCH_INTERVAL = Duration.ofSeconds(1);
 
     private final Launch launch;
-    private final ActorSystem<?> system;
-    private final Membership membership;
-    private final Sharding sharding;
+    final ActorSystem<?> system;
+    final Membership membership;
+    final Sharding sharding;
     private final Releases releases;
-    private final Crdts crdts;
+    final Crdts crdts;
     private final Joining joining;
-    private final NodeLease lease;
+    final NodeLease lease;
     /** Completes when the node has joined and has the replicated data that the others have. */
     private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
 
-    private final Timeline timeline = new Timeline(Clock.systemUTC());
+    final Timeline timeline = new Timeline(Clock.systemUTC());
     private final Map<Decision.Ground, Long> decided = new ConcurrentHashMap<>();
     private volatile SortedMap<String, Integer> localShards = Collections.emptySortedMap();
 
@@ -87,7 +86,7 @@ final class NodeParts {
         this.system = ActorSystem.create(Behaviors.empty(), "muster", launch.config());
         closing.add(() -> leave(system, CLOSE_LIMIT));
         journal.watchedBy(StoreHealth.of(system));
-        this.joining = new Joining(system, launch.settings(), launch.hello(), launch.journalUse(), journal);
+        this.joining = new Joining(system, launch.settings(), launch.hello(), journal);
         this.lease = NodeLease.of(system);
         // These two end with the system: what is replicated still has to reach members while the node leaves.
         this.membership = Membership.start(system);
@@ -215,7 +214,7 @@ final class NodeParts {
                 () -> caughtUp.isDone()
                         ? Optional.empty()
                         : Optional.of("this node does not have all yet that the others have"));
-        if (launch.journalUse() == JournalUse.NEEDED) {
+        if (launch.needsJournal()) {
             readiness.require("journal-writable", this::journalFault);
         }
     }
@@ -247,15 +246,12 @@ final class NodeParts {
         }));
         Cancellable watch = system.scheduler()
                 .scheduleAtFixedRate(
-                        SHARD_WATCH_INTERVAL, SHARD_WATCH_INTERVAL, this::lookAtShards, system.executionContext());
+                        SHARD_WATCH_INTERVAL, SHARD_WATCH_INTERVAL, this::recordShards, system.executionContext());
         closing.add(watch::cancel);
     }
 
-    private void lookAtShards() {
-        recordShards(sharding.localShards());
-    }
-
-    private synchronized void recordShards(SortedMap<String, Integer> present) {
+    private synchronized void recordShards() {
+        SortedMap<String, Integer> present = sharding.localShards();
         present.forEach((type, count) -> {
             int before = localShards.getOrDefault(type, 0);
             if (before != count) {
@@ -303,7 +299,6 @@ final class NodeParts {
         }
     }
 
-    /** The settings. */
     public NodeSettings settings() {
         return launch.settings();
     }
@@ -311,36 +306,6 @@ final class NodeParts {
     /** The entity types that are served. */
     public List<EntityType<?>> types() {
         return launch.types();
-    }
-
-    /** The actor system. */
-    public ActorSystem<?> system() {
-        return system;
-    }
-
-    /** The membership. */
-    public Membership membership() {
-        return membership;
-    }
-
-    /** Whether the node may act. */
-    public NodeLease lease() {
-        return lease;
-    }
-
-    /** The entities. */
-    public Sharding sharding() {
-        return sharding;
-    }
-
-    /** The replicated data. */
-    public Crdts crdts() {
-        return crdts;
-    }
-
-    /** The timeline. */
-    public Timeline timeline() {
-        return timeline;
     }
 
     /** How often this node has decided to remove members, by the ground for it. */

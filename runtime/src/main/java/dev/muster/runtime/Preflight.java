@@ -9,7 +9,6 @@ import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.runtime.join.Hello;
-import dev.muster.runtime.join.JournalUse;
 import dev.muster.runtime.join.TlsStores;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,12 +25,11 @@ final class Preflight {
     private Preflight() {}
 
     /**
-     * Checks the port, the keys and, if a journal is needed, the journal, and says who that is.
+     * Checks the ports and the keys.
      *
-     * @param config what the actor system will run with
      * @throws StartFailure if one of them cannot be used
      */
-    static Hello.Journal check(NodeSettings settings, Config config, JournalUse journal) {
+    static void checkNetwork(NodeSettings settings) {
         NodeSettings.Network network = settings.network();
         NodeSettings.Address address = network.address();
         if (network.isExposed()) {
@@ -48,13 +46,14 @@ final class Preflight {
         if (network.tls() != null) {
             TlsStores.check(network.tls());
         }
-        if (journal == JournalUse.NOT_NEEDED) {
-            return Hello.Journal.NONE;
-        }
+    }
+
+    /** The same for the journal of an actor system that will run with {@code config}; says who that is. */
+    static Hello.Journal checkJournal(NodeSettings settings, Config config) {
         StoreDrivers.require(settings.storage().store());
         return switch (settings.storage().store()) {
             case SQLITE -> {
-                checkSeedsAreHere(network);
+                checkSeedsAreHere(settings.network());
                 yield checkFile(settings.storage().data());
             }
             case CASSANDRA -> checkCassandra(config);

@@ -34,19 +34,14 @@ public final class Joining {
     private final ActorSystem<?> system;
     private final NodeSettings settings;
     private final Greeting greeting;
-    private final JournalUse journalUse;
+    private final boolean hasJournal;
     private volatile boolean isOver;
 
     /** Makes the node answer {@code hello} from now on, whoever asks. */
-    public Joining(
-            ActorSystem<?> system,
-            NodeSettings settings,
-            Hello.Answer hello,
-            JournalUse journalUse,
-            JournalProof proof) {
+    public Joining(ActorSystem<?> system, NodeSettings settings, Hello.Answer hello, JournalProof proof) {
         this.system = system;
         this.settings = settings;
-        this.journalUse = journalUse;
+        this.hasJournal = !hello.journal().equals(Hello.Journal.NONE);
         this.greeting = new Greeting(system.classicSystem(), hello, proof);
     }
 
@@ -105,7 +100,7 @@ public final class Joining {
 
     /** Nodes that share a store have it keep the record of their cluster. */
     private ClusterFormation start(FormationSettings formation) {
-        if (journalUse == JournalUse.NOT_NEEDED) {
+        if (!hasJournal) {
             return ClusterFormation.start(system, formation, this::admit);
         }
         Witness witness = switch (settings.storage().store()) {
