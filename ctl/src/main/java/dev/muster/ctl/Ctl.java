@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
-/** {@code muster ctl}: the options that all commands have, and how they end. */
+/** {@code muster ctl}: the options that all commands have, and how they end. It knows a node only by HTTP. Each instance runs one command. */
 @Command(
         name = "muster ctl",
         description = "Asks and tells a running cluster, through the web port of any of its nodes.",
@@ -115,6 +115,7 @@ public final class Ctl {
         return new PrintWriter(new FileOutputStream(stream), false, StandardCharsets.UTF_8);
     }
 
+    /** Runs one command, and gives its exit code. */
     static int run(Map<String, String> environment, Terminal terminal, String... arguments) {
         if (!terminal.isUnicode() && Arrays.stream(arguments).anyMatch(word -> word.contains("\uFFFD"))) {
             terminal.warn("an argument has characters that this locale does not know; set LC_ALL=C.UTF-8");
