@@ -5,6 +5,7 @@ import dev.muster.runtime.console.ConsoleRoutes;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
+import dev.muster.runtime.web.StandardRoutes;
 import dev.muster.runtime.web.Token;
 import dev.muster.runtime.web.WebServer;
 import java.io.IOException;

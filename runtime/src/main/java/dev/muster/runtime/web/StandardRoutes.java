@@ -1,18 +1,16 @@
-package dev.muster.runtime;
+package dev.muster.runtime.web;
 
 import dev.muster.membership.downing.DecisionText;
+import dev.muster.runtime.Node;
 import dev.muster.runtime.health.PrometheusText;
 import dev.muster.runtime.health.Readiness;
-import dev.muster.runtime.web.PageJson;
-import dev.muster.runtime.web.Routes;
-import dev.muster.runtime.web.WebResponse;
 import java.util.List;
 
 /** The paths that every node serves: {@code /live}, {@code /ready}, {@code /metrics}, {@code /decisions}. */
-final class StandardRoutes {
+public final class StandardRoutes {
     private final Node node;
 
-    StandardRoutes(Node node) {
+    public StandardRoutes(Node node) {
         this.node = node;
     }
 
