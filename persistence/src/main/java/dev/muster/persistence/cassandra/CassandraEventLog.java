@@ -141,8 +141,6 @@ public final class CassandraEventLog implements EventLog {
 
     /** The last event that was given of each entity; forgets those that were asked for longest ago. */
     private static final class Memory extends LinkedHashMap<String, Long> {
-        private static final long serialVersionUID = 1L;
-
         Memory() {
             super(16, 0.75f, true);
         }

@@ -114,7 +114,5 @@ public final class Tables {
     }
 
     /** The table is there, but what it should say is not: somebody is just making it. */
-    private static final class MissingTables extends IllegalStateException {
-        private static final long serialVersionUID = 1L;
-    }
+    private static final class MissingTables extends IllegalStateException {}
 }

@@ -8,8 +8,6 @@ import java.util.NoSuchElementException;
  * this one that events are deleted, and does not need to know this store.
  */
 public final class OutdatedSnapshotException extends NoSuchElementException {
-    private static final long serialVersionUID = 1L;
-
     /**
      * Says what is missing.
      *

@@ -36,7 +36,7 @@ public final class ServedFile implements AutoCloseable {
     public static ServedFile open(Config config) {
         SqliteStore store = SqliteStore.open(SqliteSettings.from(config));
         try {
-            return new ServedFile(store, store.leaveMark().join());
+            return new ServedFile(store, store.write(Marks::leave).join());
         } catch (CompletionException failed) {
             store.close();
             Throwable cause = failed.getCause() == null ? failed : failed.getCause();

@@ -74,12 +74,7 @@ public final class SqliteStore implements AutoCloseable {
         return readers.submit(read);
     }
 
-    /** Leaves a random text in the file, and gives it. */
-    public CompletableFuture<String> leaveMark() {
-        return write(Marks::leave);
-    }
-
-    /** Whether such a text is in the file; fails if the file cannot be read now, or is not in its place. */
+    /** Whether one of the {@link Marks} is in the file; fails if the file cannot be read now, or is not in its place. */
     public CompletableFuture<Boolean> hasMark(String mark) {
         return read(statements -> {
             boolean isThere = Marks.isThere(statements, mark);

@@ -9,9 +9,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
+import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
 import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,7 @@ final class Greeting {
 
     private final ActorSystem system;
     private final Hello.Answer own;
+    private final JournalProof proof;
     private final Hello.Question question;
     private final Set<ContactPoint> answered = new ConcurrentSkipListSet<>();
     private final CompletableFuture<StartFailure> misfit = new CompletableFuture<>();
@@ -33,8 +36,9 @@ final class Greeting {
     Greeting(ActorSystem system, Hello.Answer own, JournalProof proof) {
         this.system = system;
         this.own = own;
+        this.proof = proof;
         this.question = new Hello.Question(Hello.VERSION, proof.mark());
-        ((ExtendedActorSystem) system).systemActorOf(HelloActor.props(own, proof), HelloActor.NAME);
+        ((ExtendedActorSystem) system).systemActorOf(Props.create(HelloActor.class, HelloActor::new), HelloActor.NAME);
     }
 
     /**
@@ -88,5 +92,22 @@ final class Greeting {
     static String unreadable(String seed, Hello.Unreadable answer) {
         return "seed " + seed + " answered, but this node cannot read its answer (" + answer.reason()
                 + "); it probably runs another version of Muster: run the same version on all nodes";
+    }
+
+    /** Answers a {@link Hello.Question}. It lives at a well-known path, so that a node can ask before it is a member. */
+    private final class HelloActor extends AbstractActor {
+        static final String NAME = "muster-hello";
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder().match(Hello.Question.class, this::answer).build();
+        }
+
+        private void answer(Hello.Question asked) {
+            Patterns.pipe(
+                            proof.lookFor(asked.mark()).thenApply(own::with),
+                            getContext().getDispatcher())
+                    .to(getSender(), getSelf());
+        }
     }
 }

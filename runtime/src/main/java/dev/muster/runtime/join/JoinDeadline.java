@@ -11,8 +11,6 @@ public final class JoinDeadline {
 
     /** A cluster that was just formed was given up, so that this run of the node is over; another one may have more luck. */
     public static final class Dissolved extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
         Dissolved(String why) {
             super(why);
         }

@@ -23,7 +23,7 @@ public final class PresenceJson {
 
     /** Who is present, for {@code Presence.syncState}. */
     public static String state(Collection<Entry> entries) {
-        return PageJson.object(json -> write(json, entries));
+        return Json.object(json -> write(json, entries));
     }
 
     /** What changed, for {@code Presence.syncDiff}: {@code {"joins":{...},"leaves":{...}}}. */
@@ -34,7 +34,7 @@ public final class PresenceJson {
                 .filter(change -> change.cause() != Cause.UPDATED)
                 .map(Change::entry)
                 .toList();
-        return PageJson.object(json -> {
+        return Json.object(json -> {
             json.writeObjectFieldStart("joins");
             write(json, joined);
             json.writeEndObject();

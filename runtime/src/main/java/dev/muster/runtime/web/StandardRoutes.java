@@ -35,7 +35,7 @@ public final class StandardRoutes {
         if (faults.isEmpty()) {
             return WebResponse.json("{\"status\":\"ready\",\"failing\":[]}");
         }
-        String document = PageJson.object(json -> {
+        String document = Json.object(json -> {
             json.writeStringField("status", "not ready");
             json.writeArrayFieldStart("failing");
             for (Readiness.Fault fault : faults) {

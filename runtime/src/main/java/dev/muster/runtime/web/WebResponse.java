@@ -45,7 +45,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
 
     /** A problem document (RFC 9457) with {@code detail} as its sentence. */
     public static WebResponse problem(int status, String detail) {
-        String document = PageJson.object(json -> {
+        String document = Json.object(json -> {
             json.writeNumberField("status", status);
             json.writeStringField("title", title(status));
             json.writeStringField("detail", detail);
