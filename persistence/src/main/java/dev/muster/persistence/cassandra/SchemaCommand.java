@@ -15,15 +15,15 @@ public final class SchemaCommand {
               --copies N               of everything there; default 3
             """ + ServerOptions.USAGE;
 
-    private static final class Options {
+    static final class Options {
         String action = "";
 
-        @Option(names = "--print")
+        @Option(names = "--print", arity = "0")
         void print(boolean isGiven) {
             action = isGiven ? "--print" : action;
         }
 
-        @Option(names = "--apply")
+        @Option(names = "--apply", arity = "0")
         void apply(boolean isGiven) {
             action = isGiven ? "--apply" : action;
         }
