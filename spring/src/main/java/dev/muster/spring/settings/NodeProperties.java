@@ -88,13 +88,13 @@ public final class NodeProperties {
                 && settings.keySet().stream().anyMatch(name::isAncestorOf);
     }
 
-    /** Without the index of a list. */
+    /** Without the index of a list, which is {@code [0]} to Boot and {@code .0} to the driver. */
     private static String keyOf(ConfigurationPropertyName name) {
         List<String> elements = new ArrayList<>();
         for (int i = 0; i < name.getNumberOfElements() && !name.isNumericIndex(i); i++) {
             elements.add(name.getElement(i, Form.DASHED));
         }
-        return String.join(".", elements);
+        return String.join(".", elements).replaceFirst("\\.[0-9]+$", "");
     }
 
     private Map<String, Object> read() {

@@ -13,6 +13,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.AbstractEnvironment;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
@@ -81,6 +82,29 @@ class NodePropertiesTest {
         Map<String, Object> variables = Map.of("MUSTER_PORT", "tcp://10.0.0.1:7355", "MUSTER_HOME", "/opt/muster");
 
         assertThat(read("muster.port: 7355", variables)).isEqualTo(Map.of("muster.port", "7355"));
+    }
+
+    @Test
+    void a_list_may_be_numbered_with_dots() {
+        ConfigurableEnvironment environment = new AbstractEnvironment() {};
+        environment
+                .getPropertySources()
+                .addLast(new MapPropertySource(
+                        StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME,
+                        Map.of(
+                                "datastax-java-driver.basic.contact-points.0", "one:9042",
+                                "datastax-java-driver.basic.contact-points.1", "two:9042",
+                                "datastax-java-driver.advanced.ssl-engine-factory.cipher-suites.0",
+                                        "TLS_AES_128_GCM_SHA256",
+                                "datastax-java-driver.profiles.2.basic.request.timeout", "2s")));
+        ConfigurationPropertySources.attach(environment);
+
+        assertThat(NodeProperties.of(environment))
+                .isEqualTo(Map.of(
+                        "datastax-java-driver.basic.contact-points", List.of("one:9042", "two:9042"),
+                        "datastax-java-driver.advanced.ssl-engine-factory.cipher-suites",
+                                List.of("TLS_AES_128_GCM_SHA256"),
+                        "datastax-java-driver.profiles.2.basic.request.timeout", "2s"));
     }
 
     private static Map<String, Object> read(String yaml, Map<String, Object> variables) throws IOException {
