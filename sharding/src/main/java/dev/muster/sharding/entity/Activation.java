@@ -14,7 +14,7 @@ import dev.muster.sharding.passivation.EvictionEntry;
 import dev.muster.sharding.passivation.Passivation;
 import dev.muster.sharding.passivation.Resident;
 import dev.muster.sharding.storage.Storage;
-import dev.muster.sharding.storage.Storage.News;
+import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;
 import java.time.Duration;
 import java.time.Instant;
@@ -141,7 +141,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     /** An answer may run user code, so another thread gives it: the caller is inside the shard's gate, and a hand-off waits until it has left. */
     private void refuse(Delivery delivery) {
-        Runnable refusal = () -> entities.refusals().overloaded(delivery, entities.mostWaiting());
+        Runnable refusal = () -> entities.admission().overloaded(delivery, entities.mostWaiting());
         if (delivery.replyTo().isTold()) {
             refusal.run();
         } else {
@@ -247,10 +247,10 @@ public final class Activation extends Worker implements Resident, Storage.Client
         if (shard.isOver()) {
             end(new IllegalStateException("its shard has stopped"));
             if (message instanceof Delivery delivery) {
-                entities.refusals().undelivered(delivery);
+                entities.admission().undelivered(delivery);
             }
-        } else if (message instanceof News news) {
-            heed(news);
+        } else if (message instanceof Report report) {
+            heed(report);
         } else if (message instanceof Listed listed) {
             go(listed);
         } else {
@@ -270,7 +270,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             if (failure == null) {
                 dispatch(delivery);
             } else {
-                entities.refusals().notStarted(delivery, failure);
+                entities.admission().notStarted(delivery, failure);
             }
         } else if (message == Wake.INSTANCE && !shard.isLeaving()) {
             if (start() == null) {
@@ -324,7 +324,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         if (instance.mayAct()) {
             storage.read(instance);
         } else {
-            tell(new News(storage, Result.FAILED, new NotOwner("its node has no lease")));
+            tell(new Report(storage, Result.FAILED, new NotOwner("its node has no lease")));
         }
         return null;
     }
@@ -362,28 +362,28 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /**
-     * The outcome of a read or a write; that of an earlier instance is ignored. News from {@link Storage#NONE} say whether the entity has been put on
+     * The outcome of a read or a write; that of an earlier instance is ignored. Reports from {@link Storage#NONE} say whether the entity has been put on
      * the list of remembered entities, or taken off it.
      */
     @SuppressWarnings("ReferenceEquality") // the instance's own storage, not one like it
-    private void heed(News news) {
+    private void heed(Report report) {
         boolean isOnItsWay = state == State.ENTERING || state == State.FORGETTING;
-        if (news.from() != storage || (storage == Storage.NONE && !isOnItsWay)) {
+        if (report.from() != storage || (storage == Storage.NONE && !isOnItsWay)) {
             return;
         }
         if (state == State.ENTERING || state == State.READING) {
-            Throwable failure = comeNearer(news);
+            Throwable failure = comeNearer(report);
             if (failure != null) {
-                dismiss(waiter -> entities.refusals().notStarted(waiter, failure));
+                dismiss(waiter -> entities.admission().notStarted(waiter, failure));
             }
-        } else if (news.result() == Result.FAILED) {
-            lost(present(), news);
+        } else if (report.result() == Result.FAILED) {
+            lost(present(), report);
         } else if (state == State.FORGETTING) {
             erased(present());
         } else if (state == State.WRITING) {
             state = State.PRESENT;
             try {
-                written(present(), news);
+                written(present(), report);
             } catch (EntityFailure failure) {
                 startAgain(failure);
             }
@@ -401,21 +401,21 @@ public final class Activation extends Worker implements Resident, Storage.Client
             present().listed(listed.wakeMillis());
             listed.write().run();
         } else {
-            heed(new News(storage, Result.REFUSED, listed.failure()));
+            heed(new Report(storage, Result.REFUSED, listed.failure()));
         }
     }
 
-    private @Nullable Throwable comeNearer(News news) {
-        if (news.result() != Result.DONE) {
-            return failed(news.reason());
+    private @Nullable Throwable comeNearer(Report report) {
+        if (report.result() != Result.DONE) {
+            return failed(report.reason());
         }
         return state == State.ENTERING ? restore(TraceContext.NONE) : activate(present());
     }
 
-    private void written(EntityInstance instance, News news) {
-        if (news.result() == Result.REFUSED) {
-            instance.writeFailed(storage.name() + " refused the write", news.reason());
-            throw instance.restart(news.reason());
+    private void written(EntityInstance instance, Report report) {
+        if (report.result() == Result.REFUSED) {
+            instance.writeFailed(storage.name() + " refused the write", report.reason());
+            throw instance.restart(report.reason());
         }
         instance.written();
         storage.settled(instance);
@@ -451,7 +451,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         parting = command;
         Throwable failure = start();
         if (failure != null) {
-            dismiss(waiter -> entities.refusals().notStarted(waiter, failure));
+            dismiss(waiter -> entities.admission().notStarted(waiter, failure));
         }
     }
 
@@ -464,18 +464,18 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** It is not known what is stored, and this node may not be the owner any more: the entity leaves memory. */
-    private void lost(EntityInstance instance, News news) {
+    private void lost(EntityInstance instance, Report report) {
         String store = storage == Storage.NONE ? "the list of remembered entities" : storage.name();
         LOG.warn(
                 "[{}] leaves memory: {} failed: [{}]",
                 label(),
                 store,
-                news.reason().toString());
+                report.reason().toString());
         if (isWriting()) {
-            instance.writeFailed(store + " failed the write", news.reason());
+            instance.writeFailed(store + " failed the write", report.reason());
         }
         giveUp();
-        dismiss(entities.refusals()::undelivered);
+        dismiss(entities.admission()::undelivered);
     }
 
     private void goOn() {
@@ -554,14 +554,14 @@ public final class Activation extends Worker implements Resident, Storage.Client
             release();
             Throwable again = restore(TraceContext.NONE);
             if (again != null) {
-                dismiss(waiter -> entities.refusals().notStarted(waiter, again));
+                dismiss(waiter -> entities.admission().notStarted(waiter, again));
             }
         } else {
             leave();
             if (!shard.isLeaving()) {
                 goDown(failures, nowNanos, LifecycleCommand.COME);
             }
-            dismiss(entities.refusals()::down);
+            dismiss(entities.admission()::down);
         }
     }
 
@@ -573,7 +573,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     private void stayDown(Object message) {
         if (message instanceof Delivery delivery) {
-            entities.refusals().down(delivery);
+            entities.admission().down(delivery);
         } else if (message == Wake.INSTANCE) {
             comesAgain();
         } else if (message instanceof LifecycleCommand) {
@@ -594,7 +594,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             waiting = new Stash();
         }
         if (!waiting.admit(message)) {
-            entities.refusals().overloaded((Delivery) message, waiting.requests());
+            entities.admission().overloaded((Delivery) message, waiting.requests());
         }
     }
 
@@ -634,7 +634,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             present().writeFailed("it ended while it wrote", cause);
         }
         leave();
-        dismiss(entities.refusals()::undelivered);
+        dismiss(entities.admission()::undelivered);
     }
 
     private EntityInstance present() {

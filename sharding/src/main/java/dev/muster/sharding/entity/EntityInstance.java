@@ -528,7 +528,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     private void refuse(ReplyTo from, String outcome) {
         tallies.fenced.increment();
-        from.fail(Verdict.NOT_OWNER, activation.label() + " " + Refusals.NOT_SERVED + outcome);
+        from.fail(Verdict.NOT_OWNER, activation.label() + " " + Admission.NOT_SERVED + outcome);
     }
 
     private void carryOut(List<Output> outputs) {

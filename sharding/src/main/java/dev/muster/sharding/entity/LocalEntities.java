@@ -37,7 +37,7 @@ public final class LocalEntities {
     private final ShardingTallies tallies;
     private final int mostWaiting;
     private final Backoffs backoffs;
-    private final Refusals refusals;
+    private final Admission admission;
     private final Passivation<Activation> passivation;
     private final Semaphore wakes = new Semaphore(MOST_WOKEN);
     private final Set<ShardHost> leaving = ConcurrentHashMap.newKeySet();
@@ -53,7 +53,7 @@ public final class LocalEntities {
         this.tallies = ShardingTallies.of(system);
         this.mostWaiting = Math.max(MOST_WAITING, hosting.settings().heldMessages());
         this.backoffs = new Backoffs(hosting.settings().restartBackoff());
-        this.refusals = new Refusals(tallies, backoffs);
+        this.admission = new Admission(tallies, backoffs);
         this.passivation = new Passivation<>(PassivationLimits.of(hosting.settings()), coarseNanos);
     }
 
@@ -108,8 +108,8 @@ public final class LocalEntities {
     }
 
     /** How requests are answered that no entity takes. */
-    Refusals refusals() {
-        return refusals;
+    Admission admission() {
+        return admission;
     }
 
     /** The entities of a shard have been told to leave memory. */

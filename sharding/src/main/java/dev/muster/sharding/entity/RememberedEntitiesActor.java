@@ -1,7 +1,7 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.storage.Storage;
-import dev.muster.sharding.storage.Storage.News;
+import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;
 import java.util.List;
 import java.util.Set;
@@ -38,13 +38,13 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
 
     private int sinceSnapshot;
 
-    /** An entity comes into memory; it gets news from {@code Storage.NONE} when it is on the list, or could not be added. */
+    /** An entity comes into memory; it gets a report from {@code Storage.NONE} when it is on the list, or could not be added. */
     public record Enter(Activation entity) implements NoSerializationVerificationNeeded {}
 
     /** An entity has left memory, and is not to come back by itself. */
     public record Leave(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    /** An entity is erased; it gets news from {@code Storage.NONE} when its id is not stored here any more, or could not be deleted. */
+    /** An entity is erased; it gets a report from {@code Storage.NONE} when its id is not stored here any more, or could not be deleted. */
     public record Forget(Activation entity) implements NoSerializationVerificationNeeded {}
 
     /** To the owner actor: these were in memory. */
@@ -111,7 +111,7 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
     }
 
     private static void answer(Activation entity, Result result, @Nullable Throwable cause) {
-        entity.tell(new News(Storage.NONE, result, cause));
+        entity.tell(new Report(Storage.NONE, result, cause));
     }
 
     /** Answers those that wait for what is stored up to a number. */

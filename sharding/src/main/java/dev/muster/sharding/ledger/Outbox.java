@@ -49,11 +49,11 @@ public final class Outbox {
     private final int most;
     private Life life = new Life(0, 0);
     private final SortedMap<Long, Outgoing> open = new TreeMap<>();
-    private final Map<EntityName, Lane> lanes = new HashMap<>();
+    private final Map<EntityName, Line> lines = new HashMap<>();
     /** Those whose next message may go. */
-    private final Deque<Lane> ready = new ArrayDeque<>();
+    private final Deque<Line> ready = new ArrayDeque<>();
     /** Those that have failed, the next one first. */
-    private final PriorityQueue<Lane> paused =
+    private final PriorityQueue<Line> paused =
             new PriorityQueue<>((one, other) -> Long.signum(one.notBeforeNanos - other.notBeforeNanos));
 
     private int underWay;
@@ -62,7 +62,7 @@ public final class Outbox {
     private final Set<Long> answered = new TreeSet<>();
 
     /** The messages to one receiver: ready, paused or under way. An empty one is gone. */
-    private static final class Lane {
+    private static final class Line {
         private final Deque<Outgoing> waiting = new ArrayDeque<>();
         private boolean isUnderWay;
         private int failures;
@@ -106,38 +106,38 @@ public final class Outbox {
     }
 
     private void add(Outgoing message) {
-        Lane lane = lanes.get(message.to());
-        if (lane == null) {
-            lane = new Lane();
-            lanes.put(message.to(), lane);
-            ready.add(lane);
+        Line line = lines.get(message.to());
+        if (line == null) {
+            line = new Line();
+            lines.put(message.to(), line);
+            ready.add(line);
         }
-        lane.waiting.add(message);
+        line.waiting.add(message);
     }
 
     /** Its receiver has no more to do with a message. */
     private void leave(Outgoing message) {
-        Lane lane = lanes.get(message.to());
-        if (lane == null || !lane.waiting.remove(message)) {
+        Line line = lines.get(message.to());
+        if (line == null || !line.waiting.remove(message)) {
             return;
         }
-        stop(lane);
-        lane.failures = 0;
-        lane.token = 0;
-        if (lane.waiting.isEmpty()) {
-            lanes.remove(message.to());
+        stop(line);
+        line.failures = 0;
+        line.token = 0;
+        if (line.waiting.isEmpty()) {
+            lines.remove(message.to());
         } else {
-            ready.add(lane);
+            ready.add(line);
         }
     }
 
-    /** Takes a lane from where it is. */
-    private void stop(Lane lane) {
-        if (lane.isUnderWay) {
-            lane.isUnderWay = false;
+    /** Takes a line from where it is. */
+    private void stop(Line line) {
+        if (line.isUnderWay) {
+            line.isUnderWay = false;
             underWay--;
-        } else if (!paused.remove(lane)) {
-            ready.remove(lane);
+        } else if (!paused.remove(line)) {
+            ready.remove(line);
         }
     }
 
@@ -148,18 +148,18 @@ public final class Outbox {
         }
         List<Outgoing> taken = new ArrayList<>();
         while (!ready.isEmpty() && underWay < MOST_UNDER_WAY) {
-            Lane lane = ready.remove();
-            lane.isUnderWay = true;
+            Line line = ready.remove();
+            line.isUnderWay = true;
             underWay++;
-            taken.add(lane.waiting.getFirst());
+            taken.add(line.waiting.getFirst());
         }
         return taken;
     }
 
     /** By what the receiver is to know a message. */
     public SendKey keyOf(Outgoing message, EntityName self) {
-        Lane lane = lanes.get(message.to());
-        return new SendKey(new SendKey.Origin(self, life.life()), message.number(), lane == null ? 0 : lane.token);
+        Line line = lines.get(message.to());
+        return new SendKey(new SendKey.Origin(self, life.life()), message.number(), line == null ? 0 : line.token);
     }
 
     /** Whether a message is under way. */
@@ -170,8 +170,8 @@ public final class Outbox {
     /** The message with that number, if it is under way. */
     public @Nullable Outgoing underWay(long number) {
         Outgoing message = open.get(number);
-        Lane lane = message == null ? null : lanes.get(message.to());
-        return lane != null && lane.isUnderWay && lane.waiting.getFirst().equals(message) ? message : null;
+        Line line = message == null ? null : lines.get(message.to());
+        return line != null && line.isUnderWay && line.waiting.getFirst().equals(message) ? message : null;
     }
 
     /** A message that is under way was handled. The next to its receiver may go. */
@@ -182,11 +182,11 @@ public final class Outbox {
 
     /** The receiver of a message that is under way wants to hear that it is still to be handled. */
     public void doubted(Outgoing message, long token) {
-        Lane lane = lanes.get(message.to());
-        if (lane != null) {
-            stop(lane);
-            lane.token = token;
-            ready.add(lane);
+        Line line = lines.get(message.to());
+        if (line != null) {
+            stop(line);
+            line.token = token;
+            ready.add(line);
         }
     }
 
@@ -197,16 +197,16 @@ public final class Outbox {
      * @return how often it has failed
      */
     public int failed(Outgoing message, long nowNanos, double chance) {
-        Lane lane = lanes.get(message.to());
-        if (lane == null) {
+        Line line = lines.get(message.to());
+        if (line == null) {
             return 0;
         }
-        stop(lane);
-        long pause = Math.min(LONGEST_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(lane.failures, MOST_DOUBLINGS));
-        lane.failures++;
-        lane.notBeforeNanos = nowNanos + (long) (pause * (0.75 + chance / 2));
-        paused.add(lane);
-        return lane.failures;
+        stop(line);
+        long pause = Math.min(LONGEST_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(line.failures, MOST_DOUBLINGS));
+        line.failures++;
+        line.notBeforeNanos = nowNanos + (long) (pause * (0.75 + chance / 2));
+        paused.add(line);
+        return line.failures;
     }
 
     /** In how many nanoseconds the next message is to go that has failed; {@link Long#MAX_VALUE} if there is none. */

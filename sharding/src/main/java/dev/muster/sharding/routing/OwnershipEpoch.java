@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *              handOff                 all flushed             stops, stopped
  *   SERVING --------------&gt; CLOSING -----------------&gt; QUIET ----------------&gt; STOPPED
- *    ^  asked: Owned   Close to each       Quiet        |       Released to each
+ *    ^  asked: Located Drain to each       Quiet        |       Released to each
  *    |                        |                         |
  *    +------------------------+- tick, gone: Reopen            (stops() and stopped() are heeded in every state)
  * </pre>
@@ -128,7 +128,7 @@ public final class OwnershipEpoch {
             return List.of();
         }
         told.add(from);
-        return List.of(new OwnershipOutput.Owned(from, attempt, epoch));
+        return List.of(new OwnershipOutput.Located(from, attempt, epoch));
     }
 
     /**
@@ -149,7 +149,7 @@ public final class OwnershipEpoch {
         List<OwnershipOutput> outputs = new ArrayList<>();
         for (NodeId node : told) {
             unflushed.put(node, (1 << streams) - 1);
-            outputs.add(new OwnershipOutput.Close(node, epoch, round));
+            outputs.add(new OwnershipOutput.Drain(node, epoch, round));
         }
         restIfFlushed(nowNanos, outputs);
         return outputs;

@@ -4,7 +4,7 @@ import dev.muster.membership.NodeId;
 import java.util.List;
 
 /**
- * What an ownership epoch wants done by the owner actor. The messages that {@link Owned}, {@link Close} and {@link Released} ask for must reach a
+ * What an ownership epoch wants done by the owner actor. The messages that {@link Located}, {@link Drain} and {@link Released} ask for must reach a
  * node in the order in which these come out.
  */
 public sealed interface OwnershipOutput {
@@ -12,18 +12,18 @@ public sealed interface OwnershipOutput {
     void handledBy(Handler handler);
 
     /** Answer a node's question with {@link ControlMessage.ShardLocated}: this node owns the shard. */
-    record Owned(NodeId to, long attempt, long epoch) implements OwnershipOutput {
+    record Located(NodeId to, long attempt, long epoch) implements OwnershipOutput {
         @Override
         public void handledBy(Handler handler) {
-            handler.owned(this);
+            handler.located(this);
         }
     }
 
     /** Send a node {@link ControlMessage.DrainShard}: it is to hold its messages to the shard, and to flush its streams. */
-    record Close(NodeId to, long epoch, long round) implements OwnershipOutput {
+    record Drain(NodeId to, long epoch, long round) implements OwnershipOutput {
         @Override
         public void handledBy(Handler handler) {
-            handler.close(this);
+            handler.drain(this);
         }
     }
 
@@ -63,10 +63,10 @@ public sealed interface OwnershipOutput {
     /** One method per kind of output, so a handler that forgets one does not compile. */
     interface Handler {
         /** Answer a question. */
-        void owned(Owned output);
+        void located(Located output);
 
         /** Tell a sender to hold. */
-        void close(Close output);
+        void drain(Drain output);
 
         /** Allow the stop. */
         void quiet(Quiet output);

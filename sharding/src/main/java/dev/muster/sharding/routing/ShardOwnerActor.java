@@ -240,14 +240,14 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     @Override
-    public void owned(OwnershipOutput.Owned output) {
+    public void located(OwnershipOutput.Located output) {
         ShardLocated answer =
                 new ShardLocated(typeName, path.shard().number(), output.attempt(), node.self(), output.epoch());
         node.control(output.to()).tell(answer, getSelf());
     }
 
     @Override
-    public void close(OwnershipOutput.Close output) {
+    public void drain(OwnershipOutput.Drain output) {
         DrainShard request =
                 new DrainShard(typeName, path.shard().number(), node.self(), output.epoch(), output.round());
         node.control(output.to()).tell(request, getSelf());

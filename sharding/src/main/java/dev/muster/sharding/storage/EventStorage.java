@@ -218,7 +218,7 @@ final class EventStorage implements Storage {
     /** Tells the entity what came of its read or write. */
     void report(Result result, @Nullable Throwable cause) {
         endRecovery();
-        entity.tell(new News(this, result, cause));
+        entity.tell(new Report(this, result, cause));
     }
 
     /** Ends a recovery that would hold the shard up. Where the entity lives next, it goes on from the last snapshot. */

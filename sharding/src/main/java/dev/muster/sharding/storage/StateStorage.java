@@ -81,10 +81,10 @@ final class StateStorage implements Storage {
         host.remember(stored.ledger());
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the news carry the outcome
+    @SuppressWarnings("FutureReturnValueIgnored") // the report carries the outcome
     private void report(CompletableFuture<?> outcome) {
         outcome.whenComplete((done, failure) ->
-                entity.tell(new News(this, failure == null ? Result.DONE : Result.FAILED, causeOf(failure))));
+                entity.tell(new Report(this, failure == null ? Result.DONE : Result.FAILED, causeOf(failure))));
     }
 
     /** What the store answers, or a failure when it does not in time. The store's own future is left alone. */

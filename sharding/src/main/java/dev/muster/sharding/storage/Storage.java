@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores what one instance of an entity decides to keep. There is one read or write at a time; the entity's activation gets the outcome of each as
- * {@link News}. An implementation overrides only the methods that its kind of entity uses.
+ * a {@link Report}. An implementation overrides only the methods that its kind of entity uses.
  */
 public interface Storage {
     /** For entities that keep nothing. */
@@ -23,7 +23,7 @@ public interface Storage {
         /** The name of the entity for people. */
         String label();
 
-        /** Takes {@link News}. */
+        /** Takes a {@link Report}. */
         boolean tell(Object message);
     }
 
@@ -50,7 +50,7 @@ public interface Storage {
     }
 
     /** What came of the read or the write under way. */
-    record News(Storage from, Result result, @Nullable Throwable cause) {
+    record Report(Storage from, Result result, @Nullable Throwable cause) {
         /** Why it did not succeed. */
         public Throwable reason() {
             return cause == null ? new IllegalStateException("no reason was given") : cause;

@@ -46,7 +46,7 @@ public final class OutboundStream implements Runnable {
     private final Network network;
     private final End end;
     private final ActorRef inboundStream;
-    private final ReceiverLimit limit;
+    private final Receiver limit;
     private final Queue<Item> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger waiting = new AtomicInteger();
     /** How many bytes the requests have that wait. */
@@ -97,7 +97,7 @@ public final class OutboundStream implements Runnable {
         this.network = network;
         this.end = end;
         this.inboundStream = network.inboundStreamOf(end.node(), end.stream());
-        this.limit = new ReceiverLimit(network, end.node());
+        this.limit = new Receiver(network, end.node());
         this.order = new SendOrder(limit::wantsPieces);
     }
 

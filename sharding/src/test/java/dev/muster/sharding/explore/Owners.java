@@ -4,8 +4,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.explore.Item.Kind;
 import dev.muster.sharding.routing.OwnershipEpoch;
 import dev.muster.sharding.routing.OwnershipOutput;
-import dev.muster.sharding.routing.OwnershipOutput.Close;
-import dev.muster.sharding.routing.OwnershipOutput.Owned;
+import dev.muster.sharding.routing.OwnershipOutput.Drain;
+import dev.muster.sharding.routing.OwnershipOutput.Located;
 import dev.muster.sharding.routing.OwnershipOutput.Quiet;
 import dev.muster.sharding.routing.OwnershipOutput.Released;
 import dev.muster.sharding.routing.OwnershipOutput.Reopen;
@@ -165,24 +165,24 @@ final class Owners {
     }
 
     void carryOut(Host host, List<OwnershipOutput> outputs) {
-        Anchor ownerActor = new Anchor(host);
+        OwnerActor ownerActor = new OwnerActor(host);
         outputs.forEach(output -> output.handledBy(ownerActor));
     }
 
-    private final class Anchor implements OwnershipOutput.Handler {
+    private final class OwnerActor implements OwnershipOutput.Handler {
         private final Host host;
 
-        Anchor(Host host) {
+        OwnerActor(Host host) {
             this.host = host;
         }
 
         @Override
-        public void owned(Owned output) {
+        public void located(Located output) {
             tell(World.indexOf(output.to()), Item.of(Kind.SHARD_LOCATED, output.attempt(), output.epoch()));
         }
 
         @Override
-        public void close(Close output) {
+        public void drain(Drain output) {
             host.round = output.round();
             tell(World.indexOf(output.to()), Item.of(Kind.DRAIN_SHARD, output.epoch(), output.round()));
         }

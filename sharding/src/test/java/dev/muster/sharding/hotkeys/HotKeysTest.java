@@ -41,7 +41,7 @@ final class HotKeysTest {
 
         assertGuarantee("round robin", roundRobin, 64);
         assertGuarantee("all new", allNew, 64);
-        assertGuarantee("late heat", lateHotKeys, 64);
+        assertGuarantee("late hot keys", lateHotKeys, 64);
         assertGuarantee("between", between, 64);
     }
 

@@ -35,13 +35,13 @@ class OwnershipEpochTest {
         assertThat(early.asked(B, 4)).isEmpty();
         early.gone(C, 0);
 
-        assertThat(early.leased()).containsExactly(new OwnershipOutput.Owned(B, 4, EPOCH));
+        assertThat(early.leased()).containsExactly(new OwnershipOutput.Located(B, 4, EPOCH));
         assertThat(early.leased()).isEmpty();
     }
 
     @Test
     void a_question_is_answered_while_it_serves() {
-        assertThat(ownership.asked(B, 3)).containsExactly(new OwnershipOutput.Owned(B, 3, EPOCH));
+        assertThat(ownership.asked(B, 3)).containsExactly(new OwnershipOutput.Located(B, 3, EPOCH));
     }
 
     @Test
@@ -50,7 +50,7 @@ class OwnershipEpochTest {
         ownership.asked(SELF, 1);
 
         assertThat(ownership.handOff(A, MEMBERS, 0))
-                .containsExactly(new OwnershipOutput.Close(SELF, EPOCH, 1), new OwnershipOutput.Close(B, EPOCH, 1));
+                .containsExactly(new OwnershipOutput.Drain(SELF, EPOCH, 1), new OwnershipOutput.Drain(B, EPOCH, 1));
         assertThat(ownership.asked(C, 1)).isEmpty();
         assertThat(ownership.handOff(A, MEMBERS, 1)).isEmpty();
     }
@@ -91,7 +91,7 @@ class OwnershipEpochTest {
         ownership.asked(B, 1);
         ownership.asked(C, 1);
 
-        assertThat(ownership.handOff(A, List.of(SELF, B), 0)).containsExactly(new OwnershipOutput.Close(B, EPOCH, 1));
+        assertThat(ownership.handOff(A, List.of(SELF, B), 0)).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
         ownership.flushed(B, 0, 1, 0);
         assertThat(ownership.gone(B, 0)).containsExactly(new OwnershipOutput.Quiet());
     }
@@ -106,7 +106,7 @@ class OwnershipEpochTest {
 
         assertThat(ownership.tick(PATIENCE - 1)).isEmpty();
         assertThat(ownership.tick(PATIENCE)).containsExactly(new OwnershipOutput.Reopen(List.of(B)));
-        assertThat(ownership.asked(C, 2)).containsExactly(new OwnershipOutput.Owned(C, 2, EPOCH));
+        assertThat(ownership.asked(C, 2)).containsExactly(new OwnershipOutput.Located(C, 2, EPOCH));
     }
 
     @Test
@@ -118,7 +118,7 @@ class OwnershipEpochTest {
 
         assertThat(ownership.gone(A, 0)).containsExactly(new OwnershipOutput.Reopen(List.of(B)));
         assertThat(ownership.awaited()).isEmpty();
-        assertThat(ownership.asked(C, 2)).containsExactly(new OwnershipOutput.Owned(C, 2, EPOCH));
+        assertThat(ownership.asked(C, 2)).containsExactly(new OwnershipOutput.Located(C, 2, EPOCH));
     }
 
     @Test
@@ -127,7 +127,7 @@ class OwnershipEpochTest {
         ownership.leaves();
 
         assertThat(ownership.asked(C, 1)).isEmpty();
-        assertThat(ownership.handOff(A, MEMBERS, 0)).containsExactly(new OwnershipOutput.Close(B, EPOCH, 1));
+        assertThat(ownership.handOff(A, MEMBERS, 0)).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
         assertThat(ownership.tick(STOP_PATIENCE)).isEmpty();
         assertThat(ownership.gone(A, STOP_PATIENCE)).isEmpty();
         assertThat(ownership.gone(B, STOP_PATIENCE)).containsExactly(new OwnershipOutput.Quiet());
@@ -153,7 +153,7 @@ class OwnershipEpochTest {
 
         assertThat(ownership.tick(50 + STOP_PATIENCE - 1)).isEmpty();
         assertThat(ownership.tick(50 + STOP_PATIENCE)).containsExactly(new OwnershipOutput.Reopen(List.of()));
-        assertThat(ownership.asked(B, 1)).containsExactly(new OwnershipOutput.Owned(B, 1, EPOCH));
+        assertThat(ownership.asked(B, 1)).containsExactly(new OwnershipOutput.Located(B, 1, EPOCH));
     }
 
     @Test

@@ -42,7 +42,7 @@ class FlowControlTest {
     void no_more_than_the_limit_is_under_way_and_a_stream_goes_on_when_the_network_is_well_again() {
         int blocked = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
-            Lane stream = new Lane(seed, Says.POSITION);
+            LossyStream stream = new LossyStream(seed, Says.POSITION);
             stream.disturb();
             blocked += stream.blocked;
 
@@ -55,12 +55,12 @@ class FlowControlTest {
     void credit_that_is_returned_twice_would_be_found() {
         assertThatExceptionOfType(TooMuch.class).isThrownBy(() -> {
             for (long seed = 0; seed < SEEDS; seed++) {
-                new Lane(seed, Says.DIFFERENCE).disturb();
+                new LossyStream(seed, Says.DIFFERENCE).disturb();
             }
         });
     }
 
-    private static final class Lane {
+    private static final class LossyStream {
         private final SplittableRandom random;
         private final Says says;
         private final SendWindow window = new SendWindow(LIMIT, PATIENCE_NANOS);
@@ -73,7 +73,7 @@ class FlowControlTest {
         private long nowNanos;
         private int blocked;
 
-        Lane(long seed, Says says) {
+        LossyStream(long seed, Says says) {
             this.random = new SplittableRandom(seed);
             this.says = says;
         }

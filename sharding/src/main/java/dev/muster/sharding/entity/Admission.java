@@ -6,7 +6,7 @@ import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.Verdict;
 
 /** Answers the requests that an entity does not take. One for each entity type; thread safe. */
-record Refusals(ShardingTallies tallies, Backoffs backoffs) {
+record Admission(ShardingTallies tallies, Backoffs backoffs) {
     /** What is said of a node without a lease, before what became of the request. */
     static final String NOT_SERVED = "is not served here: too few members hear this node; ";
 

@@ -8,13 +8,13 @@ import dev.muster.sharding.delivery.Delivery;
 import org.jspecify.annotations.Nullable;
 
 /** How large messages another node takes, and whether in pieces. Thread safe. */
-final class ReceiverLimit {
+final class Receiver {
     private final Network network;
     private final NodeId node;
     /** What the node takes in pieces; null as long as it does not say it. */
     private volatile @Nullable MessageLimit inPieces;
 
-    ReceiverLimit(Network network, NodeId node) {
+    Receiver(Network network, NodeId node) {
         this.network = network;
         this.node = node;
     }
