@@ -56,7 +56,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
         if (next == null) {
             throw new IllegalArgumentException("the state to save must not be null");
         }
-        behavior().persists();
+        behavior().turn().persists();
         return new Persisted<>(this, next);
     }
 
@@ -65,7 +65,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      * {@linkplain Remember#ENTITIES remembered} entities. Works as {@link EventSourcedEntity#forget} does.
      */
     protected final Persisted<S> forget() {
-        behavior().persists();
+        behavior().turn().persists();
         return new Persisted<>(this);
     }
 }

@@ -1,6 +1,8 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.behavior.Turn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -25,7 +27,7 @@ public abstract class Entity<E extends Entity<E>> {
     /** Only subclasses make entities. */
     protected Entity() {
         behavior = new EntityBehavior(getClass().getSimpleName(), this::onActivate, this::onPassivate);
-        timers = new BehaviorTimers<>(behavior);
+        timers = new BehaviorTimers<>(behavior.turn());
     }
 
     /**
@@ -36,7 +38,7 @@ public abstract class Entity<E extends Entity<E>> {
     @SuppressWarnings("unchecked") // the behavior calls a handler only with instances of the class it was declared for
     protected final <R, Q extends Request<E, R>> void on(
             Class<Q> type, Function<? super Q, ? extends Effect<R>> handler) {
-        behavior.declare(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+        behavior.handlers().add(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
@@ -52,7 +54,7 @@ public abstract class Entity<E extends Entity<E>> {
     @SuppressWarnings({"unchecked", "NullAway"}) // the reply is what the request declares: R, null only for Void
     protected final <R, Q extends Request<?, R>> void onReply(
             Class<Q> sent, BiFunction<? super Q, ? super R, Effect<Void>> handler) {
-        behavior.declareReply(sent, (message, reply) -> handler.apply((Q) message, (R) reply));
+        behavior.handlers().addReply(sent, (message, reply) -> handler.apply((Q) message, (R) reply));
     }
 
     /**
@@ -65,7 +67,7 @@ public abstract class Entity<E extends Entity<E>> {
     @SuppressWarnings("unchecked") // the behavior calls it only with messages of the class it was declared for
     protected final <Q extends Request<?, ?>> void onRejected(
             Class<Q> sent, BiFunction<? super Q, String, Effect<Void>> handler) {
-        behavior.declareRejection(sent, (message, reason) -> handler.apply((Q) message, reason));
+        behavior.handlers().addRejection(sent, (message, reason) -> handler.apply((Q) message, reason));
     }
 
     /** Answers with {@code value}. */
@@ -88,7 +90,7 @@ public abstract class Entity<E extends Entity<E>> {
      * entity sends itself by timers and pipes; such a request is over with this.
      */
     protected final <R> Effect<R> replyLater(Waiting<R> waiting) {
-        behavior.replyLater(waiting.replies());
+        behavior.turn().replyLater(waiting.replies());
         return new Effect.Later<>();
     }
 
@@ -172,8 +174,9 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(stage, "the stage of a pipe must not be null");
-        behavior.pipe(mailbox -> stage.whenComplete((value, failure) ->
-                mailbox.accept(() -> failure == null ? request.apply(value) : onFailure.apply(causeOf(failure)))));
+        behavior.turn()
+                .request(new Output.Pipe(mailbox -> stage.whenComplete((value, failure) -> mailbox.accept(
+                        () -> failure == null ? request.apply(value) : onFailure.apply(causeOf(failure))))));
     }
 
     /** Called when the entity has come into memory with its stored state, before the first request. */
@@ -192,20 +195,21 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /** The user's view of the behavior's timers. */
-    private record BehaviorTimers<E extends Entity<E>>(EntityBehavior behavior) implements Timers<E> {
+    private record BehaviorTimers<E extends Entity<E>>(Turn turn) implements Timers<E> {
         @Override
         public void after(String key, Duration delay, Request<E, ?> request) {
-            behavior.schedule(key, delay, request);
+            boolean isOver = delay.isNegative(); // a deadline may have passed while the entity was away
+            turn.request(new Output.Schedule(key, isOver ? Duration.ZERO : delay, request));
         }
 
         @Override
         public void every(String key, Duration period, Request<E, ?> request) {
-            behavior.repeat(key, period, request);
+            turn.request(new Output.Repeat(key, period, request));
         }
 
         @Override
         public void cancel(String key) {
-            behavior.cancel(key);
+            turn.request(new Output.Cancel(key));
         }
     }
 }

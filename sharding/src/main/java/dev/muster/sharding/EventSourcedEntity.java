@@ -40,7 +40,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     @SafeVarargs
     @SuppressWarnings("varargs") // the array is only read
     protected final Persisted<S> persist(V... events) {
-        behavior().persists();
+        behavior().turn().persists();
         List<Object> written = List.copyOf(Arrays.asList(events));
         return new Persisted<>(this, written);
     }
@@ -55,7 +55,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * }</pre>
      */
     protected final Persisted<S> forget() {
-        behavior().persists();
+        behavior().turn().persists();
         return new Persisted<>(this);
     }
 

@@ -119,7 +119,7 @@ public final class Persisted<S> {
             throw new IllegalStateException(
                     "forget() erases what is still to be sent and what the entity is to be reminded of; store and send that before");
         }
-        entity.behavior().wants(entry, write);
+        entity.behavior().turn().wants(entry, write);
         return this;
     }
 

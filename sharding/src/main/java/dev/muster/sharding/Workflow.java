@@ -152,7 +152,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     private <R> WorkflowStep<P, R> add(WorkflowStep<P, R> step, String name) {
-        behavior().requireConstructor("the step [" + name + "]");
+        behavior().handlers().requireConstructor("the step [" + name + "]");
         if (name.isEmpty() || steps.putIfAbsent(name, step) != null) {
             throw new IllegalStateException(getClass().getSimpleName() + " must have one step with the name [" + name
                     + "], and names must not be empty");
@@ -162,7 +162,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /** Erases each workflow when it has been over for a while; to be called in the constructor. Default: it stays until {@link #forget}. */
     protected final void forgetAfter(Duration time) {
-        behavior().requireConstructor("forgetAfter(...)");
+        behavior().handlers().requireConstructor("forgetAfter(...)");
         runner.forgetAfter(time);
     }
 

@@ -18,6 +18,7 @@ import dev.muster.sharding.WorkflowAction.Nothing;
 import dev.muster.sharding.WorkflowAction.Pause;
 import dev.muster.sharding.WorkflowAction.Refuse;
 import dev.muster.sharding.WorkflowAction.Thrown;
+import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.behavior.TaggedAnswers;
 import dev.muster.sharding.codec.Encoded;
@@ -109,12 +110,12 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         handle(Returned.class, this::returned);
         handle(Forget.class, asked -> forget());
         workflow.behavior().keep(Run.none());
-        workflow.behavior().declareAnswers(this);
+        workflow.behavior().handlers().addTagged(this);
     }
 
     @SuppressWarnings("unchecked") // the behavior calls it only with instances of the class it was declared for
     private <Q> void handle(Class<Q> type, Function<Q, Effect<?>> handler) {
-        workflow.behavior().declare(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+        workflow.behavior().handlers().add(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     void forgetAfter(Duration time) {
@@ -197,7 +198,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         if (!status().isOver()) {
             return workflow.reject(name() + " is not over: " + status());
         }
-        workflow.behavior().persists();
+        workflow.behavior().turn().persists();
         return new Persisted<Run<P>>(workflow).thenDone();
     }
 
@@ -339,7 +340,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         if (next.isStuck() && !before.progress().isStuck()) {
             LOG.warn("{} is stuck at the step [{}]: [{}]", name(), next.step(), next.trouble());
         }
-        workflow.behavior().persists();
+        workflow.behavior().turn().persists();
         Persisted<Run<P>> write = new Persisted<>(workflow, after);
         if (next.isStuck() || before.progress().isStuck()) {
             list(
@@ -420,11 +421,12 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         Progress at = run.progress();
         String key = key(run);
         workflow.behavior()
-                .pipe(mailbox -> started(call, key, at.step())
+                .turn()
+                .request(new Output.Pipe(mailbox -> started(call, key, at.step())
                         .whenComplete((value, failure) -> mailbox.accept(() -> {
                             returned = value;
                             return returnedOf(at, failure == null ? null : Entity.causeOf(failure));
-                        })));
+                        }))));
     }
 
     private Returned<W, P> returnedOf(Progress at, @Nullable Throwable failure) {

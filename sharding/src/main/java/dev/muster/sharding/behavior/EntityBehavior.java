@@ -7,14 +7,11 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Upcasts;
 import dev.muster.sharding.ledger.LedgerEntry;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +37,7 @@ public final class EntityBehavior {
     private final Runnable onActivate;
     private final Runnable onPassivate;
     private final Handlers handlers;
-    private final List<Output> requested = new ArrayList<>();
-    /** Null once it is opened: stored forms are read with the upcasts of another instance. */
-    private @Nullable Upcasts upcasts;
+    private final Turn turn = new Turn();
 
     private @Nullable BiFunction<Object, Object, Object> apply;
     private @Nullable Object state;
@@ -50,78 +45,12 @@ public final class EntityBehavior {
     private @Nullable References references;
     private @Nullable Writing writing;
     private int pipes;
-    /** Who runs the entity's code. Another thread may see an old value, but never itself in it. */
-    private @Nullable Object worker;
-    /** The handler at work has begun a write, which it must return as its effect. */
-    private boolean isPersisting;
-    /** Where the handler at work wants its request to wait for an answer. */
-    private @Nullable LateReplies later;
-    /** What the handler at work wants to be stored beside its events or state. Null until one wants something. */
-    private @Nullable Wanted wanted;
-
-    private static final class Wanted {
-        /** The events or the state with which it is to be stored. */
-        private final Object write;
-
-        private final List<LedgerEntry> entries = new ArrayList<>();
-        /** Something was wanted with other events or another state, too. */
-        private boolean isTornApart;
-
-        private Wanted(Object write) {
-            this.write = write;
-        }
-
-        private boolean belongsTo(Effect<?> effect) {
-            Object returned = effect instanceof Effect.Write<?, ?> events
-                    ? events.events()
-                    : effect instanceof Effect.Save<?, ?> state ? state.next() : null;
-            return !isTornApart && write == returned;
-        }
-    }
 
     /** A behavior for an instance that is being constructed. */
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
         this.handlers = new Handlers(typeName);
         this.onActivate = onActivate;
         this.onPassivate = onPassivate;
-    }
-
-    /** Declares the handler of one request class. */
-    public void declare(Class<?> requestType, Function<Object, Effect<?>> handler) {
-        requireConstructor("on", requestType);
-        handlers.add(requestType, handler);
-    }
-
-    /** Declares what happens when a message of that class, which the entity has stored for another one, is answered. */
-    public void declareReply(Class<?> message, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
-        requireConstructor("onReply", message);
-        handlers.addReply(message, handler);
-    }
-
-    /** The same when it is refused. */
-    public void declareRejection(Class<?> message, BiFunction<Object, String, Effect<?>> handler) {
-        requireConstructor("onRejected", message);
-        handlers.addRejection(message, handler);
-    }
-
-    /** Declares what happens when a message is answered that was stored with a tag. */
-    public void declareAnswers(TaggedAnswers answers) {
-        handlers.addTagged(answers);
-    }
-
-    private void requireConstructor(String method, Class<?> type) {
-        requireConstructor(method + "(" + type.getSimpleName() + ".class, ...)");
-    }
-
-    /**
-     * Checks that the entity is being constructed.
-     *
-     * @param call what was called, for the failure
-     */
-    public void requireConstructor(String call) {
-        if (id != null) {
-            throw new IllegalStateException(call + " of " + typeName() + " must be called in the constructor");
-        }
     }
 
     /** Makes this the behavior of an entity that stores its state as a whole. */
@@ -135,21 +64,19 @@ public final class EntityBehavior {
         apply = fold;
     }
 
-    /**
-     * What the constructor says about things stored in an earlier form.
-     *
-     * @throws IllegalStateException when the constructor is over
-     */
+    /** What the constructor declares. */
+    public Handlers handlers() {
+        return handlers;
+    }
+
+    /** Where the entity's code asks for more than its effect. */
+    public Turn turn() {
+        return turn;
+    }
+
+    /** See {@link Handlers#upcasts}. */
     public Upcasts upcasts() {
-        if (id != null) {
-            throw new IllegalStateException(
-                    "what " + typeName()
-                            + " says of stored events and states, by upcast(...) and the like, must be said in its constructor");
-        }
-        if (upcasts == null) {
-            upcasts = new Upcasts();
-        }
-        return upcasts;
+        return handlers.upcasts();
     }
 
     /** The request classes that have a handler, in the order of their declaration. */
@@ -161,7 +88,7 @@ public final class EntityBehavior {
     public void open(String entityId, References world) {
         id = entityId;
         references = world;
-        upcasts = null;
+        handlers.complete();
     }
 
     /** A reference to an entity, this one or another. */
@@ -199,7 +126,7 @@ public final class EntityBehavior {
             throw notYet("state()");
         }
         if (state == null) {
-            throw new IllegalStateException(typeName() + " keeps no state");
+            throw new IllegalStateException(handlers.typeName() + " keeps no state");
         }
         return state;
     }
@@ -226,14 +153,14 @@ public final class EntityBehavior {
     public List<Output> passivate() {
         return guarded(() -> {
             onPassivate.run();
-            requested.removeIf(asked -> !(asked instanceof Output.Send));
+            turn.keepOnlyMessages();
             return List.of();
         });
     }
 
     /** Why the entity takes no request of others now, as a sentence; null when it does. */
     public @Nullable String refusal() {
-        return pipes < MOST_PIPES ? null : typeName() + " [" + id + "] has " + pipes + " pipes under way";
+        return pipes < MOST_PIPES ? null : handlers.typeName() + " [" + id + "] has " + pipes + " pipes under way";
     }
 
     /** Whether a pipe is under way, whose request would be lost if the entity left memory. May be read by any thread, which may be told what was. */
@@ -270,11 +197,6 @@ public final class EntityBehavior {
         return effects;
     }
 
-    /** Whether the entity does anything about answers to its messages. */
-    public boolean reacts() {
-        return handlers.react();
-    }
-
     /**
      * What the entity does about the reply to a message that it has stored for another one; null if nothing.
      *
@@ -282,32 +204,18 @@ public final class EntityBehavior {
      * @throws NotYet when this release does not know what the message was about
      */
     public @Nullable List<Output> receiveReply(String tag, Object message, @Nullable Object reply) {
-        TaggedAnswers tagged = tagged(tag);
-        if (tagged != null) {
-            return guarded(() -> interpretAlone(observed(message, () -> tagged.replied(tag, reply))));
-        }
-        return handlers.hasReply(message.getClass())
-                ? guarded(() -> interpretAlone(observed(message, () -> handlers.applyReply(message, reply))))
-                : null;
+        return react(message, handlers.toReply(tag, message, reply));
     }
 
     /** The same when the message was refused. */
     public @Nullable List<Output> receiveRejection(String tag, Object message, String reason) {
-        TaggedAnswers tagged = tagged(tag);
-        if (tagged != null) {
-            return guarded(() -> interpretAlone(observed(message, () -> tagged.rejected(tag, reason))));
-        }
-        return handlers.hasRejection(message.getClass())
-                ? guarded(() -> interpretAlone(observed(message, () -> handlers.applyRejection(message, reason))))
-                : null;
+        return react(message, handlers.toRejection(tag, message, reason));
     }
 
-    private @Nullable TaggedAnswers tagged(String tag) {
-        TaggedAnswers tagged = tag.isEmpty() ? null : handlers.tagged();
-        if (tagged != null) {
-            tagged.requireKnown(tag);
-        }
-        return tagged;
+    private @Nullable List<Output> react(Object message, @Nullable Supplier<Effect<?>> handler) {
+        return handler == null
+                ? null
+                : guarded(() -> interpretAlone(turn.decide(handlers.typeName(), message, handler)));
     }
 
     /** Stores what has become of messages since the last write. */
@@ -341,18 +249,12 @@ public final class EntityBehavior {
         Writing stored = present();
         state = stored.next();
         writing = null;
-        List<Output> answer = guarded(() -> List.of(stored.answerNow()));
-        if (stored.then().isEmpty()) {
-            return answer;
-        }
-        List<Output> outputs = new ArrayList<>(stored.then());
-        outputs.addAll(answer);
-        return outputs;
+        return stored.before(guarded(() -> List.of(stored.answerNow())));
     }
 
     private Writing present() {
         if (writing == null) {
-            throw new AssertionError(typeName() + " [" + id + "] is not writing");
+            throw new AssertionError(handlers.typeName() + " [" + id + "] is not writing");
         }
         return writing;
     }
@@ -367,11 +269,7 @@ public final class EntityBehavior {
 
     /** The events that are being written are stored in an earlier form, and say this when they are read again. So they have to say it now. */
     public void correctEvents(List<Object> events) {
-        Object next = state();
-        for (Object event : events) {
-            next = applied(next, event);
-        }
-        correctState(next);
+        correctState(after(events));
     }
 
     /** The same for the state. */
@@ -384,33 +282,13 @@ public final class EntityBehavior {
         pipes++;
     }
 
-    /** Asks for a timer that fires once. */
-    public void schedule(String key, Duration delay, Object request) {
-        boolean isOver = delay.isNegative(); // a deadline may have passed while the entity was away
-        requested.add(new Output.Schedule(key, isOver ? Duration.ZERO : delay, request));
-    }
-
-    /** Asks for a timer that fires again and again. */
-    public void repeat(String key, Duration period, Object request) {
-        requested.add(new Output.Repeat(key, period, request));
-    }
-
-    /** Asks to cancel a timer. */
-    public void cancel(String key) {
-        requested.add(new Output.Cancel(key));
-    }
-
-    /** Asks to bring a later request home. */
-    public void pipe(Consumer<Consumer<Supplier<Object>>> source) {
-        requested.add(new Output.Pipe(source));
-    }
-
     /**
      * Holds a message back that is ready to leave, if the entity's own code sends it: it leaves after the write that the code decides on, or not at
      * all. False if somebody else does; then it may leave at once. May be called by any thread.
      */
     public boolean holds(Runnable message) {
-        return isAtWork() && requested.add(new Output.Send(message));
+        References world = references;
+        return world != null && turn.holds(message, world.worker());
     }
 
     /**
@@ -418,64 +296,14 @@ public final class EntityBehavior {
      * never be answered otherwise. May be called by any thread.
      */
     public void awaits(Runnable message) {
-        if (isAtWork() && requested.remove(new Output.Send(message))) {
+        References world = references;
+        if (world != null && turn.letsGo(message, world.worker())) {
             message.run();
         }
     }
 
-    /** Whether it is the entity's own code that asks. */
-    private boolean isAtWork() {
-        References world = references;
-        return world != null && worker == world.worker();
-    }
-
-    /** Takes note that the handler wants to write; {@link #effectOf} sees whether it says so in the end. */
-    public void persists() {
-        isPersisting = true;
-    }
-
-    /** Takes note of where the present request is to wait for its answer. */
-    public void replyLater(LateReplies replies) {
-        later = replies;
-    }
-
-    /**
-     * Has something stored with the events or the state that the handler at work stores.
-     *
-     * @param write these events or this state, which the handler must return
-     */
-    public void wants(LedgerEntry entry, Object write) {
-        if (wanted == null) {
-            wanted = new Wanted(write);
-        }
-        wanted.isTornApart |= wanted.write != write;
-        wanted.entries.add(entry);
-    }
-
     private Effect<?> effectOf(Object request) {
-        return observed(request, () -> handlers.apply(request));
-    }
-
-    private Effect<?> observed(Object request, Supplier<Effect<?>> handler) {
-        isPersisting = false;
-        later = null;
-        Effect<?> effect = handler.get();
-        boolean isWrite = effect instanceof Effect.Write<?, ?>
-                || effect instanceof Effect.Save<?, ?>
-                || effect instanceof Effect.Forget<?, ?>;
-        if (isPersisting && !isWrite) {
-            throw new IllegalStateException(
-                    "the handler of " + request.getClass().getSimpleName() + " in " + typeName()
-                            + " called persist(...), save(...) or forget() and returned something else, so nothing would be stored or erased; "
-                            + "return what thenReply(...) or thenDone() of it gives");
-        }
-        if (wanted != null && !wanted.belongsTo(effect)) {
-            throw new IllegalStateException("the handler of "
-                    + request.getClass().getSimpleName() + " in " + typeName()
-                    + " called persist(...) or save(...) more than once, and only what it returns is stored; "
-                    + "give all events, messages and reminders to one");
-        }
-        return effect;
+        return turn.decide(handlers.typeName(), request, () -> handlers.apply(request));
     }
 
     @SuppressWarnings(
@@ -490,6 +318,7 @@ public final class EntityBehavior {
         if (effect instanceof Effect.Done) {
             return List.of(new Output.Reply(null));
         }
+        LateReplies later = turn.later();
         if (effect instanceof Effect.Later<?> && later != null) {
             return List.of(new Output.Later(later));
         }
@@ -504,28 +333,34 @@ public final class EntityBehavior {
             writing = Writing.of(state(), (Function<Object, ?>) forget.reply());
             return List.of(new Output.Forget());
         }
-        throw new IllegalStateException("a handler of " + typeName() + " returned " + effect + " instead of an effect");
+        throw new IllegalStateException(
+                "a handler of " + handlers.typeName() + " returned " + effect + " instead of an effect");
     }
 
     private List<Output> begin(Effect.Write<Object, ?> write) {
-        Object next = state();
-        if (write.events().isEmpty() && wanted == null) {
+        Object next = after(write.events());
+        if (write.events().isEmpty() && turn.wanted().isEmpty()) {
             return List.of(Writing.of(next, write.reply()).answerNow());
-        }
-        for (Object event : write.events()) {
-            next = applied(next, event);
         }
         writing = Writing.of(next, write.reply());
         return List.of(write.events().isEmpty() ? new Output.Remember() : new Output.Persist(write.events()));
     }
 
+    private Object after(List<Object> events) {
+        Object next = state();
+        for (Object event : events) {
+            next = applied(next, event);
+        }
+        return next;
+    }
+
     private Object applied(Object before, Object event) {
         if (apply == null) {
-            throw new IllegalStateException(typeName() + " keeps no state");
+            throw new IllegalStateException(handlers.typeName() + " keeps no state");
         }
         Object after = apply.apply(before, event);
         if (after == null) {
-            throw new IllegalStateException("apply of " + typeName() + " must not return null, did for "
+            throw new IllegalStateException("apply of " + handlers.typeName() + " must not return null, did for "
                     + event.getClass().getSimpleName());
         }
         return after;
@@ -533,16 +368,16 @@ public final class EntityBehavior {
 
     /** What the user's code asked for while it ran, then its effect; only its write, if it wants one, as the rest waits for that; or only its failure. */
     private List<Output> guarded(Supplier<List<Output>> userCode) {
-        worker = Objects.requireNonNull(references).worker();
+        turn.begin(Objects.requireNonNull(references).worker());
         try {
             List<Output> effects = userCode.get();
-            if (wanted != null && writing != null) {
-                writing = writing.wanting(wanted.entries);
+            if (!turn.wanted().isEmpty() && writing != null) {
+                writing = writing.wanting(turn.wanted());
             }
-            if (requested.isEmpty()) {
+            List<Output> outputs = turn.takeRequested();
+            if (outputs == null) {
                 return effects;
             }
-            List<Output> outputs = new ArrayList<>(requested);
             pipes += Writing.pipesIn(outputs);
             if (writing != null) {
                 writing = writing.followedBy(outputs);
@@ -554,19 +389,12 @@ public final class EntityBehavior {
             writing = null;
             return List.of(new Output.Fail(Fatal.survived(failure)));
         } finally {
-            worker = null;
-            wanted = null;
-            requested.clear();
+            turn.end();
         }
     }
 
-    /** Kept in one place, as each entity in memory has it. */
-    private String typeName() {
-        return handlers.typeName();
-    }
-
     private IllegalStateException notYet(String method) {
-        return new IllegalStateException(method + " of " + typeName()
+        return new IllegalStateException(method + " of " + handlers.typeName()
                 + " must not be called in the constructor: it is known once the entity is opened; use it in a handler");
     }
 }

@@ -1,23 +1,28 @@
 package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.codec.Upcasts;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The handlers of one entity, in the order of their declaration. */
-final class Handlers {
+/** What the constructor of one entity declares: its handlers, in their order, and its upcasts. */
+public final class Handlers {
     private final String typeName;
     /** Each class of requests, and its handler behind it: one array, as each entity in memory has it. */
     private Object[] pairs = {};
     /** What is done about answers to messages; null for most entities. */
     private @Nullable Reactions reactions;
+    /** Null once it is complete: stored forms are read with the upcasts of another instance. */
+    private @Nullable Upcasts upcasts;
+
+    private boolean isComplete;
 
     private static final class Reactions {
         private final Map<Class<?>, BiFunction<Object, @Nullable Object, Effect<?>>> replies = new HashMap<>();
@@ -29,15 +34,52 @@ final class Handlers {
         this.typeName = typeName;
     }
 
+    /** Kept in one place, as each entity in memory has it. */
     String typeName() {
         return typeName;
     }
 
-    void add(Class<?> requestType, Function<Object, Effect<?>> handler) {
+    /**
+     * Checks that the entity is being constructed.
+     *
+     * @param call what was called, for the failure
+     */
+    public void requireConstructor(String call) {
+        if (isComplete) {
+            throw new IllegalStateException(call + " of " + typeName + " must be called in the constructor");
+        }
+    }
+
+    /** The constructor is over. */
+    void complete() {
+        isComplete = true;
+        upcasts = null;
+    }
+
+    /**
+     * What the constructor says about things stored in an earlier form.
+     *
+     * @throws IllegalStateException when the constructor is over
+     */
+    Upcasts upcasts() {
+        if (isComplete) {
+            throw new IllegalStateException(
+                    "what " + typeName
+                            + " says of stored events and states, by upcast(...) and the like, must be said in its constructor");
+        }
+        if (upcasts == null) {
+            upcasts = new Upcasts();
+        }
+        return upcasts;
+    }
+
+    /** Declares the handler of one request class. */
+    public void add(Class<?> requestType, Function<Object, Effect<?>> handler) {
+        requireConstructor(call("on", requestType));
         int end = pairs.length;
         if (indexOf(requestType) < end) {
             throw new IllegalStateException(typeName + " has two handlers for " + requestType.getSimpleName()
-                    + "; keep one on(" + requestType.getSimpleName() + ".class, ...)");
+                    + "; keep one " + call("on", requestType));
         }
         pairs = Arrays.copyOf(pairs, end + 2);
         pairs[end] = requestType;
@@ -63,26 +105,55 @@ final class Handlers {
         return ((Function<Object, Effect<?>>) pairs[index + 1]).apply(request);
     }
 
-    void addReply(Class<?> message, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
+    /** Declares what happens when a message of that class, which the entity has stored for another one, is answered. */
+    public void addReply(Class<?> message, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
+        requireConstructor(call("onReply", message));
         if (reactions().replies.putIfAbsent(message, handler) != null) {
             throw twice("onReply", message);
         }
     }
 
-    void addRejection(Class<?> message, BiFunction<Object, String, Effect<?>> handler) {
+    /** The same when it is refused. */
+    public void addRejection(Class<?> message, BiFunction<Object, String, Effect<?>> handler) {
+        requireConstructor(call("onRejected", message));
         if (reactions().rejections.putIfAbsent(message, handler) != null) {
             throw twice("onRejected", message);
         }
     }
 
-    void addTagged(TaggedAnswers answers) {
+    /** Declares what happens when a message is answered that was stored with a tag. */
+    public void addTagged(TaggedAnswers answers) {
         reactions().tagged = answers;
     }
 
-    /** What is done about answers to messages with a tag; null if nothing. */
+    /** What is to be done about the reply to a message; null if nothing. */
     @Nullable
-    TaggedAnswers tagged() {
-        return reactions == null ? null : reactions.tagged;
+    Supplier<Effect<?>> toReply(String tag, Object message, @Nullable Object reply) {
+        TaggedAnswers tagged = tagged(tag);
+        if (tagged != null) {
+            return () -> tagged.replied(tag, reply);
+        }
+        var handler = reactions == null ? null : reactions.replies.get(message.getClass());
+        return handler == null ? null : () -> handler.apply(message, reply);
+    }
+
+    /** The same when it was refused. */
+    @Nullable
+    Supplier<Effect<?>> toRejection(String tag, Object message, String reason) {
+        TaggedAnswers tagged = tagged(tag);
+        if (tagged != null) {
+            return () -> tagged.rejected(tag, reason);
+        }
+        var handler = reactions == null ? null : reactions.rejections.get(message.getClass());
+        return handler == null ? null : () -> handler.apply(message, reason);
+    }
+
+    private @Nullable TaggedAnswers tagged(String tag) {
+        TaggedAnswers tagged = tag.isEmpty() || reactions == null ? null : reactions.tagged;
+        if (tagged != null) {
+            tagged.requireKnown(tag);
+        }
+        return tagged;
     }
 
     private Reactions reactions() {
@@ -93,33 +164,16 @@ final class Handlers {
     }
 
     private IllegalStateException twice(String method, Class<?> message) {
-        return new IllegalStateException(
-                typeName + " has two " + method + "(" + message.getSimpleName() + ".class, ...); keep one");
+        return new IllegalStateException(typeName + " has two " + call(method, message) + "; keep one");
+    }
+
+    private static String call(String method, Class<?> type) {
+        return method + "(" + type.getSimpleName() + ".class, ...)";
     }
 
     /** Whether there is any for answers to messages. */
-    boolean react() {
+    public boolean react() {
         return reactions != null;
-    }
-
-    boolean hasReply(Class<?> message) {
-        return reactions != null && reactions.replies.containsKey(message);
-    }
-
-    boolean hasRejection(Class<?> message) {
-        return reactions != null && reactions.rejections.containsKey(message);
-    }
-
-    /** Runs what is to be done about the reply to a message. */
-    Effect<?> applyReply(Object message, @Nullable Object reply) {
-        return Objects.requireNonNull(reactions().replies.get(message.getClass()))
-                .apply(message, reply);
-    }
-
-    /** The same when it was refused. */
-    Effect<?> applyRejection(Object message, String reason) {
-        return Objects.requireNonNull(reactions().rejections.get(message.getClass()))
-                .apply(message, reason);
     }
 
     /** Where the class is among those that have a handler; behind the last if it is not. */

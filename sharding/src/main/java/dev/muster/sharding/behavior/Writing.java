@@ -45,6 +45,11 @@ record Writing(
         return new Writing(corrected, reply, then, wanted, answer);
     }
 
+    /** What else the handler asked for, and behind it the answer. */
+    List<Output> before(List<Output> answered) {
+        return then.isEmpty() ? answered : followedBy(answered).then;
+    }
+
     static int pipesIn(List<Output> outputs) {
         return (int) outputs.stream().filter(Output.Pipe.class::isInstance).count();
     }

@@ -1,15 +1,11 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.agenda.Agenda;
 import dev.muster.sharding.agenda.AgendaActor;
 import dev.muster.sharding.behavior.Fatal;
 import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.entity.EntityInstance.EntityFailure;
-import dev.muster.sharding.entity.MessageRelay.Unanswered;
-import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.entity.Lifecycle.State;
 import dev.muster.sharding.passivation.EvictionEntry;
 import dev.muster.sharding.passivation.Passivation;
 import dev.muster.sharding.passivation.Resident;
@@ -17,8 +13,6 @@ import dev.muster.sharding.storage.Storage;
 import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Cancellable;
@@ -26,17 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One entity on its owner, with its mailbox. It is no actor, which is why it costs little.
- *
- * <pre>
- *           a request              read                persist, save              written
- *   ABSENT -----------&gt; READING ---------&gt; PRESENT -------------------&gt; WRITING ----------&gt; PRESENT
- *     ^                    |                  |  \                         |
- *     +--- failed ---------+---- LEAVE -------+   \ fails: READING again   +--- failed: ABSENT
- *     +--- over: DOWN &lt;--- failed again and again -'
- * </pre>
- *
- * <p>An entity that is to be erased is FORGETTING until nothing is left of it, and ABSENT then.
+ * One entity on its owner, with its mailbox. It is no actor, which is why it costs little. It takes messages while the entity is in
+ * memory; what else becomes of the entity is up to the {@link Lifecycle} of its shard.
  *
  * <p>Messages that come while it reads or writes wait in a bounded {@code Stash}. When the entity is absent and no message has come, the mailbox
  * closes, and the next request makes another activation. So there is never more than one, and an entity that is not in memory needs none.
@@ -49,13 +34,21 @@ public final class Activation extends Worker implements Resident, Storage.Client
     private final ShardHost shard;
     private final LocalEntities entities;
     private final String id;
-    private State state = State.ABSENT;
-    private @Nullable EntityInstance host;
-    private Storage storage = Storage.NONE;
-    private @Nullable EvictionEntry<Activation> entry;
-    private @Nullable Stash waiting;
+    State state = State.ABSENT;
+
+    @Nullable
+    EntityInstance instance;
+
+    Storage storage = Storage.NONE;
+
+    @Nullable
+    EvictionEntry<Activation> entry;
+
+    @Nullable
+    Stash waiting;
     /** The command to leave memory that came while it was busy; carried out as soon as nothing waits. */
-    private @Nullable LifecycleCommand parting;
+    @Nullable
+    LifecycleCommand parting;
 
     /** Written by many threads without synchronization: {@link Passivation} can bear a value that is a little wrong. */
     private long lastUsedNanos;
@@ -65,29 +58,16 @@ public final class Activation extends Worker implements Resident, Storage.Client
     private int usesWhenTaken;
 
     /** It has failed, and handled nothing since. */
-    private boolean hasFailed;
+    boolean hasFailed;
 
     /** It is time for something that it wants to be reminded of, or owes others. */
-    private enum Wake {
+    enum Wake {
         INSTANCE
     }
 
     /** It is on the agenda of its shard, so the write may begin; or it could not be put there. */
     private record Listed(
-            Storage from,
-            long wakeMillis,
-            Runnable write,
-            @Nullable Throwable failure) {}
-
-    private enum State {
-        ABSENT,
-        ENTERING,
-        READING,
-        PRESENT,
-        WRITING,
-        FORGETTING,
-        DOWN
-    }
+            Storage from, Runnable write, @Nullable Throwable failure) {}
 
     Activation(ShardHost shard, String id) {
         super(shard.entities().executor());
@@ -159,8 +139,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         Storage from = storage;
         shard.ownerActor()
                 .tell(
-                        new AgendaActor.Enter(
-                                id, wakeMillis, failure -> tell(new Listed(from, wakeMillis, write, failure))),
+                        new AgendaActor.Enter(id, wakeMillis, failure -> tell(new Listed(from, write, failure))),
                         ActorRef.noSender());
     }
 
@@ -181,20 +160,15 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     /** What others owe it an answer to; null if nothing. For any thread. */
     public @Nullable UnansweredMessages unanswered() {
-        EntityInstance present = host;
-        Unanswered unanswered = present == null ? Unanswered.NONE : present.unanswered();
-        return unanswered.count() == 0
-                ? null
-                : new UnansweredMessages(
-                        id,
-                        unanswered.count(),
-                        Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(unanswered.oldestMicros())));
+        EntityInstance present = instance;
+        MessageRelay relay = present == null ? null : present.relay();
+        return relay == null ? null : relay.unanswered();
     }
 
     /** While a timer runs, the entity is in use: its request would be lost with it. */
     @Override
     public long lastUsedNanos() {
-        EntityInstance present = host;
+        EntityInstance present = instance;
         return present != null && present.hasTimers() ? entities.coarseNanos() : lastUsedNanos;
     }
 
@@ -210,11 +184,8 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     @Override
     public boolean isSettled() {
-        EntityInstance present = host;
-        return (state == State.PRESENT || state == State.WRITING)
-                && present != null
-                && !present.behavior().hasPipes()
-                && !present.isSending();
+        EntityInstance present = instance;
+        return (state == State.PRESENT || state == State.WRITING) && present != null && !present.isBusy();
     }
 
     @Override
@@ -239,13 +210,13 @@ public final class Activation extends Worker implements Resident, Storage.Client
             dispatch(message);
         } catch (Throwable broken) { // else nobody would ever run it again
             LOG.error("[{}] could not take a message", label(), Fatal.survived(broken));
-            end(broken);
+            shard.lifecycle().end(this, broken);
         }
     }
 
-    private void dispatch(Object message) {
+    void dispatch(Object message) {
         if (shard.isOver()) {
-            end(new IllegalStateException("its shard has stopped"));
+            shard.lifecycle().end(this, new IllegalStateException("its shard has stopped"));
             if (message instanceof Delivery delivery) {
                 entities.admission().undelivered(delivery);
             }
@@ -255,109 +226,11 @@ public final class Activation extends Worker implements Resident, Storage.Client
             go(listed);
         } else {
             switch (state) {
-                case ABSENT -> begin(message);
+                case ABSENT -> shard.lifecycle().begin(this, message);
                 case PRESENT -> handle(message);
                 case ENTERING, READING, WRITING, FORGETTING -> await(message);
-                case DOWN -> stayDown(message);
+                case DOWN -> shard.lifecycle().stayDown(this, message);
             }
-        }
-    }
-
-    /** Only a request brings an entity into memory, or {@link LifecycleCommand#COME} unless its shard is about to stop. */
-    private void begin(Object message) {
-        if (message instanceof Delivery delivery) {
-            Throwable failure = start(delivery.trace());
-            if (failure == null) {
-                dispatch(delivery);
-            } else {
-                entities.admission().notStarted(delivery, failure);
-            }
-        } else if (message == Wake.INSTANCE && !shard.isLeaving()) {
-            if (start() == null) {
-                dispatch(message);
-            }
-        } else if (message == LifecycleCommand.COME && !shard.isLeaving()) {
-            start();
-        } else if (message instanceof EntityInstance.Piped) {
-            entities.tallies().undelivered.increment();
-        }
-    }
-
-    /** Starts the entity, or stays down; the failure if it failed at once. */
-    private @Nullable Throwable start() {
-        return start(TraceContext.NONE);
-    }
-
-    /** The same because of a request with a trace context. */
-    private @Nullable Throwable start(String trace) {
-        Failures failures = entities.backoffs().of(id);
-        long nowNanos = System.nanoTime();
-        if (!failures.isDue(nowNanos)) {
-            goDown(failures, nowNanos, shard.isRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
-            return null;
-        }
-        hasFailed = failures.inRow() > 0;
-        entry = entities.arrived(this);
-        if (!shard.isRemembered()) {
-            return restore(trace);
-        }
-        state = State.ENTERING;
-        shard.ownerActor().tell(new RememberedEntitiesActor.Enter(this), ActorRef.noSender());
-        return null;
-    }
-
-    /** Begins a new instance with what is stored. */
-    private @Nullable Throwable restore(String trace) {
-        EntityInstance instance;
-        try {
-            storage = entities.storageFor(this, shard.ownerActor());
-            instance = new EntityInstance(this, entities, storage);
-        } catch (Throwable broken) { // whatever the user's constructor throws
-            return failed(Fatal.survived(broken));
-        }
-        host = instance;
-        if (storage == Storage.NONE) {
-            return activate(instance);
-        }
-        state = State.READING;
-        instance.recovers(trace);
-        if (instance.mayAct()) {
-            storage.read(instance);
-        } else {
-            tell(new Report(storage, Result.FAILED, new NotOwner("its node has no lease")));
-        }
-        return null;
-    }
-
-    private @Nullable Throwable activate(EntityInstance instance) {
-        state = State.PRESENT;
-        Throwable failure = instance.activate();
-        return failure == null ? null : failed(failure);
-    }
-
-    /** It could not start. A remembered entity tries again by itself, others with the next request. */
-    private Throwable failed(Throwable cause) {
-        if (hasFailed || cause instanceof NotOwner) {
-            LOG.warn("{} could not start: [{}]", label(), cause.toString());
-        } else { // the stack is worth its lines once
-            LOG.warn("{} could not start", label(), cause);
-        }
-        if (cause instanceof NotOwner && !shard.isRemembered()) {
-            comesAgain();
-            leave(); // that was no failure of the entity's
-        } else {
-            giveUp();
-        }
-        return cause;
-    }
-
-    private void giveUp() {
-        long nowNanos = System.nanoTime();
-        Failures failures = entities.backoffs().failed(id, nowNanos);
-        comesAgain();
-        leave();
-        if (shard.isRemembered() && !shard.isLeaving()) {
-            goDown(failures, nowNanos, LifecycleCommand.COME);
         }
     }
 
@@ -372,20 +245,17 @@ public final class Activation extends Worker implements Resident, Storage.Client
             return;
         }
         if (state == State.ENTERING || state == State.READING) {
-            Throwable failure = comeNearer(report);
-            if (failure != null) {
-                dismiss(waiter -> entities.admission().notStarted(waiter, failure));
-            }
+            shard.lifecycle().comeNearer(this, report);
         } else if (report.result() == Result.FAILED) {
-            lost(present(), report);
+            shard.lifecycle().lost(this, report.reason());
         } else if (state == State.FORGETTING) {
-            erased(present());
+            shard.lifecycle().erased(this);
         } else if (state == State.WRITING) {
             state = State.PRESENT;
             try {
-                written(present(), report);
+                written(report);
             } catch (EntityFailure failure) {
-                startAgain(failure);
+                shard.lifecycle().startAgain(this, failure);
             }
         }
         goOn();
@@ -398,84 +268,28 @@ public final class Activation extends Worker implements Resident, Storage.Client
             return;
         }
         if (listed.failure() == null) {
-            present().listed(listed.wakeMillis());
             listed.write().run();
         } else {
             heed(new Report(storage, Result.REFUSED, listed.failure()));
         }
     }
 
-    private @Nullable Throwable comeNearer(Report report) {
-        if (report.result() != Result.DONE) {
-            return failed(report.reason());
-        }
-        return state == State.ENTERING ? restore(TraceContext.NONE) : activate(present());
-    }
-
-    private void written(EntityInstance instance, Report report) {
+    private void written(Report report) {
         if (report.result() == Result.REFUSED) {
-            instance.writeFailed(storage.name() + " refused the write", report.reason());
-            throw instance.restart(report.reason());
+            present().writeFailed(storage.name() + " refused the write", report.reason());
+            throw new EntityFailure(this, report.reason());
         }
-        instance.written();
-        storage.settled(instance);
+        present().written();
+        storage.settled(present());
         worked();
-    }
-
-    /** Nothing is stored any more; then it must not come back by itself, either. */
-    private void erased(EntityInstance instance) {
-        if (storage != Storage.NONE && shard.isRemembered()) {
-            storage.close();
-            storage = Storage.NONE;
-            shard.ownerActor().tell(new RememberedEntitiesActor.Forget(this), ActorRef.noSender());
-            return;
-        }
-        try {
-            instance.forgotten();
-        } catch (EntityFailure failure) { // its caller knows
-            LOG.warn("[{}] is erased, but could not say so", label(), failure.getCause());
-        }
-        next(Agenda.NEVER);
-        worked();
-        makeWay();
-    }
-
-    /** Those who wait, if any, find the entity as it was at first. */
-    private void makeWay() {
-        LifecycleCommand command = parting;
-        leave();
-        if (waiting == null || waiting.requests() == 0) {
-            waiting = null;
-            return;
-        }
-        parting = command;
-        Throwable failure = start();
-        if (failure != null) {
-            dismiss(waiter -> entities.admission().notStarted(waiter, failure));
-        }
     }
 
     /** A failure that comes after this is not in a row with those before. */
-    private void worked() {
+    void worked() {
         if (hasFailed) {
             hasFailed = false;
             entities.backoffs().forget(id);
         }
-    }
-
-    /** It is not known what is stored, and this node may not be the owner any more: the entity leaves memory. */
-    private void lost(EntityInstance instance, Report report) {
-        String store = storage == Storage.NONE ? "the list of remembered entities" : storage.name();
-        LOG.warn(
-                "[{}] leaves memory: {} failed: [{}]",
-                label(),
-                store,
-                report.reason().toString());
-        if (isWriting()) {
-            instance.writeFailed(store + " failed the write", report.reason());
-        }
-        giveUp();
-        dismiss(entities.admission()::undelivered);
     }
 
     private void goOn() {
@@ -497,37 +311,22 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     private void handle(Object message) {
-        EntityInstance instance = present();
         try {
-            if (message == Wake.INSTANCE) {
-                instance.wake();
+            if (message == Wake.INSTANCE && present().mayAct()) {
+                present().relaying().wake();
+            } else if (message == Wake.INSTANCE) {
+                comesAgain(); // when its node has a lease
             } else if (message == LifecycleCommand.LEAVE || message == LifecycleCommand.MAKE_ROOM) {
-                part(instance, (LifecycleCommand) message);
+                shard.lifecycle().part(this, (LifecycleCommand) message);
             } else {
-                instance.handle(message);
+                present().handle(message);
                 if (state == State.PRESENT) {
                     worked();
                 }
             }
         } catch (EntityFailure failure) {
-            startAgain(failure);
+            shard.lifecycle().startAgain(this, failure);
         }
-    }
-
-    private void part(EntityInstance instance, LifecycleCommand command) {
-        parting = null;
-        if (command == LifecycleCommand.MAKE_ROOM && entry != null && entities.takesBack(entry)) {
-            return;
-        }
-        parting = command;
-        if (instance.settles()) { // it leaves once that is written
-            return;
-        }
-        parting = null;
-        instance.rests();
-        instance.passivate();
-        shard.forget(this);
-        leave();
     }
 
     /** The instance has begun a write. */
@@ -542,44 +341,6 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     boolean isWriting() {
         return state == State.WRITING || state == State.FORGETTING;
-    }
-
-    private void startAgain(EntityFailure failure) {
-        LOG.warn("{}", failure.getMessage(), failure.getCause());
-        long nowNanos = System.nanoTime();
-        Failures failures = entities.backoffs().failed(id, nowNanos);
-        hasFailed = true;
-        comesAgain();
-        if (failures.isDue(nowNanos)) {
-            release();
-            Throwable again = restore(TraceContext.NONE);
-            if (again != null) {
-                dismiss(waiter -> entities.admission().notStarted(waiter, again));
-            }
-        } else {
-            leave();
-            if (!shard.isLeaving()) {
-                goDown(failures, nowNanos, LifecycleCommand.COME);
-            }
-            dismiss(entities.admission()::down);
-        }
-    }
-
-    /** Stays down for as long as its failures demand, and then gets the command {@code then}. */
-    private void goDown(Failures failures, long nowNanos, LifecycleCommand then) {
-        state = State.DOWN;
-        later(Duration.ofNanos(Math.max(1, failures.startsAtNanos() - nowNanos)), then);
-    }
-
-    private void stayDown(Object message) {
-        if (message instanceof Delivery delivery) {
-            entities.admission().down(delivery);
-        } else if (message == Wake.INSTANCE) {
-            comesAgain();
-        } else if (message instanceof LifecycleCommand) {
-            state = State.ABSENT;
-            begin(message);
-        }
     }
 
     private void await(Object message) {
@@ -599,7 +360,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** Answers everybody who waits. */
-    private void dismiss(Consumer<Delivery> answer) {
+    void dismiss(Consumer<Delivery> answer) {
         Stash left = waiting;
         waiting = null;
         if (left != null) {
@@ -607,40 +368,10 @@ public final class Activation extends Worker implements Resident, Storage.Client
         }
     }
 
-    /** Leaves memory. Another instance may come in its place. */
-    private void leave() {
-        release();
-        state = State.ABSENT;
-        parting = null;
-        EvictionEntry<Activation> left = entry;
-        entry = null;
-        if (left != null) {
-            entities.left(left);
-        }
-    }
-
-    private void release() {
-        if (host != null) {
-            host.close();
-        }
-        host = null;
-        storage.close();
-        storage = Storage.NONE;
-    }
-
-    /** Ends at once, whatever it did. */
-    private void end(Throwable cause) {
-        if (isWriting()) {
-            present().writeFailed("it ended while it wrote", cause);
-        }
-        leave();
-        dismiss(entities.admission()::undelivered);
-    }
-
-    private EntityInstance present() {
-        if (host == null) {
+    EntityInstance present() {
+        if (instance == null) {
             throw new AssertionError(label() + " is " + state + " without an instance");
         }
-        return host;
+        return instance;
     }
 }

@@ -53,7 +53,7 @@ public final class LocalEntities {
         this.tallies = ShardingTallies.of(system);
         this.mostWaiting = Math.max(MOST_WAITING, hosting.settings().heldMessages());
         this.backoffs = new Backoffs(hosting.settings().restartBackoff());
-        this.admission = new Admission(tallies, backoffs);
+        this.admission = new Admission(hosting, tallies, backoffs);
         this.passivation = new Passivation<>(PassivationLimits.of(hosting.settings()), coarseNanos);
     }
 
@@ -107,7 +107,7 @@ public final class LocalEntities {
         return wakes;
     }
 
-    /** How requests are answered that no entity takes. */
+    /** Which requests an entity takes, and how the others are answered. */
     Admission admission() {
         return admission;
     }

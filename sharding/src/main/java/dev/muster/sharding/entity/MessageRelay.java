@@ -3,15 +3,16 @@ package dev.muster.sharding.entity;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.agenda.Agenda;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.delivery.Answer;
 import dev.muster.sharding.delivery.EntityName;
 import dev.muster.sharding.delivery.Verdict;
-import dev.muster.sharding.entity.EntityInstance.EntityFailure;
 import dev.muster.sharding.ledger.Inbox;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
@@ -20,8 +21,10 @@ import dev.muster.sharding.ledger.Outbox;
 import dev.muster.sharding.ledger.Reminders;
 import dev.muster.sharding.observation.Step.Result;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,7 +49,7 @@ final class MessageRelay {
     private final EntityInstance instance;
     private final Activation activation;
     private final Hosting hosting;
-    private final Courier courier;
+    private final ShardingTallies tallies;
     private final LedgerKeeper keeper;
     private final EntityName self;
     /** When the shard's agenda has the entity come, as far as this instance knows. */
@@ -63,7 +66,7 @@ final class MessageRelay {
      *
      * @param oldestMicros when the first of them was stored
      */
-    record Unanswered(int count, long oldestMicros) {
+    private record Unanswered(int count, long oldestMicros) {
         static final Unanswered NONE = new Unanswered(0, 0);
     }
 
@@ -80,11 +83,11 @@ final class MessageRelay {
     /** The handler of a reminder has thrown, which was the end of the instance that says so. */
     private record Thrown(Reminder by, long againMillis) {}
 
-    MessageRelay(EntityInstance instance, Activation activation, Hosting hosting) {
+    MessageRelay(EntityInstance instance, Activation activation, LocalEntities entities) {
         this.instance = instance;
         this.activation = activation;
-        this.hosting = hosting;
-        this.courier = hosting.courier();
+        this.hosting = entities.hosting();
+        this.tallies = entities.tallies();
         this.keeper = new LedgerKeeper(
                 hosting.protocol(),
                 hosting.retention(),
@@ -101,15 +104,13 @@ final class MessageRelay {
     void write(Runnable write) {
         long wakeMillis = keeper.wakeMillis(System.currentTimeMillis());
         if (wakeMillis < listedMillis) {
-            activation.enter(wakeMillis, write);
+            activation.enter(wakeMillis, () -> {
+                listedMillis = wakeMillis;
+                write.run();
+            });
         } else {
             write.run();
         }
-    }
-
-    /** The agenda has the entity come then. */
-    void listed(long wakeMillis) {
-        listedMillis = wakeMillis;
     }
 
     /** Takes what has come for it. The entity's node has a lease. */
@@ -120,7 +121,7 @@ final class MessageRelay {
             takes(assurance);
         } else if (next instanceof Thrown thrown) {
             postpone(thrown);
-        } else if (next instanceof Look look && looks(look) && !instance.settles()) {
+        } else if (next instanceof Look look && looks(look) && !settles()) {
             send();
         }
     }
@@ -163,7 +164,7 @@ final class MessageRelay {
         if (activation.isWriting()) {
             activation.wake(); // for the next one, in turn with others
         } else {
-            rest(nowMillis + EntityInstance.LONG_PAUSE.toMillis(), nowMillis);
+            rest(nowMillis + Admission.LONG_PAUSE.toMillis(), nowMillis);
         }
     }
 
@@ -181,7 +182,7 @@ final class MessageRelay {
 
     /** The entity leaves memory: if the agenda would have it come for what is done, it says when there will be something. */
     void rests() {
-        if (listedMillis != Agenda.NEVER) {
+        if (listedMillis != Agenda.NEVER && instance.mayAct()) {
             rest(Agenda.NEVER, Long.MIN_VALUE);
         }
     }
@@ -192,13 +193,16 @@ final class MessageRelay {
         activation.next(listedMillis);
     }
 
-    /** For any thread. */
-    Unanswered unanswered() {
-        return unanswered;
+    /** Null if there are none. For any thread. */
+    @Nullable
+    UnansweredMessages unanswered() {
+        Unanswered now = unanswered;
+        Instant oldest = Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(now.oldestMicros()));
+        return now.count() == 0 ? null : new UnansweredMessages(self.id(), now.count(), oldest);
     }
 
     private void count(Unanswered now) {
-        instance.tallies().unansweredMessages.add(now.count() - unanswered.count());
+        tallies.unansweredMessages.add(now.count() - unanswered.count());
         unanswered = now;
     }
 
@@ -212,7 +216,8 @@ final class MessageRelay {
         Outbox outbox = keeper.outbox();
         if (outbox != null) {
             for (Outgoing message : outbox.take(System.nanoTime())) {
-                courier.send(message, outbox.keyOf(message, self))
+                hosting.courier()
+                        .send(message, outbox.keyOf(message, self))
                         .whenComplete(
                                 (reply, failure) -> activation.tell(new Reaction(message.number(), reply, failure)));
             }
@@ -227,7 +232,8 @@ final class MessageRelay {
 
     private void ask(Inbox inbox) {
         for (Incoming incoming : inbox.toAsk()) {
-            courier.isSettled(incoming)
+            hosting.courier()
+                    .isSettled(incoming)
                     .whenComplete((isSettled, failure) ->
                             activation.tell(new Assurance(incoming, failure == null && isSettled)));
         }
@@ -262,11 +268,16 @@ final class MessageRelay {
         return isAwaited;
     }
 
-    /** Whether some message was answered, or some sender forgotten, and that is not stored. */
-    boolean hasNews() {
+    /** Stores that some message was answered, or some sender forgotten. False if there is nothing to store, or it cannot be stored now. */
+    boolean settles() {
         Outbox outbox = keeper.outbox();
         Inbox inbox = keeper.inbox();
-        return (outbox != null && outbox.hasAnswered()) || (inbox != null && inbox.hasForgotten());
+        boolean hasNews = (outbox != null && outbox.hasAnswered()) || (inbox != null && inbox.hasForgotten());
+        if (!hasNews || !instance.mayAct() || !hosting.abilities().includeMessages()) {
+            return false;
+        }
+        instance.react(this, instance.behavior().remember());
+        return activation.isWriting();
     }
 
     /** Somebody has said whether a message of theirs will come again. */
@@ -337,10 +348,10 @@ final class MessageRelay {
 
     /** The next message to the receiver goes only when it is stored what this one has led to. */
     private boolean reacts(Reaction reaction, Outgoing message, Function<Object, @Nullable List<Output>> behavior) {
-        if (!instance.behavior().reacts()) {
+        if (!instance.behavior().handlers().react()) {
             return false;
         }
-        Object sent = courier.read(message);
+        Object sent = hosting.courier().read(message);
         List<Output> outputs = instance.decide(Answer.class, message.trace(), () -> behavior.apply(sent));
         if (outputs == null) {
             instance.unwatch(Result.SUCCESS, null);

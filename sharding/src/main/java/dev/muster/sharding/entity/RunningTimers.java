@@ -1,5 +1,6 @@
 package dev.muster.sharding.entity;
 
+import dev.muster.sharding.observation.TraceContext;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,21 +32,30 @@ final class RunningTimers {
         }
     }
 
-    /** Whether a request is that of a timer which still runs. One that waited here while its timer was cancelled or replaced is not. */
+    /** Has the entity handle a timer's request, unless the timer was cancelled or replaced while that waited. */
     @SuppressWarnings("ReferenceEquality") // the timer's own request, not one like it
-    boolean has(Fired fired) {
+    void deliver(Fired fired, EntityInstance to) {
         Armed present = armed.get(fired.key());
-        return present != null && present.fired() == fired;
-    }
-
-    /** A timer's request is about to be handled: the next one is armed, or it was the last. */
-    void fired(Fired fired) {
+        if (present == null || present.fired() != fired) {
+            return;
+        }
+        if (!to.mayAct()) {
+            arm(fired, Admission.PAUSE);
+            return;
+        }
         if (fired.period() != null) {
             arm(fired, fired.period());
         } else {
             activation.wasInUse();
             armed.remove(fired.key());
         }
+        Object request = fired.request();
+        to.react(
+                fired,
+                to.decide(
+                        request.getClass(),
+                        TraceContext.NONE,
+                        () -> to.behavior().receive(request)));
     }
 
     void cancel(String key) {

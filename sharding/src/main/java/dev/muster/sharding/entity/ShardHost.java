@@ -19,6 +19,7 @@ import org.apache.pekko.actor.NoSerializationVerificationNeeded;
  */
 public final class ShardHost {
     private final LocalEntities entities;
+    private final Lifecycle lifecycle;
     private final long epoch;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
@@ -35,6 +36,7 @@ public final class ShardHost {
     /** For a shard whose owner actor has started the ownership epoch {@code epoch}. */
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
+        this.lifecycle = new Lifecycle(this, entities);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
@@ -46,6 +48,10 @@ public final class ShardHost {
 
     LocalEntities entities() {
         return entities;
+    }
+
+    Lifecycle lifecycle() {
+        return lifecycle;
     }
 
     public long epoch() {

@@ -58,40 +58,41 @@ class EntityBehaviorTest {
             }
             return (int) state + (int) event;
         });
-        behavior.declare(
-                Add.class,
-                add -> new Effect.Write<Integer, String>(
-                        List.of(((Add) add).by(), ((Add) add).by()), total -> "now " + total));
-        behavior.declare(Fetch.class, fetch -> {
-            behavior.schedule("later", Duration.ofSeconds(1), fetch);
+        behavior.handlers()
+                .add(
+                        Add.class,
+                        add -> new Effect.Write<Integer, String>(
+                                List.of(((Add) add).by(), ((Add) add).by()), total -> "now " + total));
+        behavior.handlers().add(Fetch.class, fetch -> {
+            behavior.turn().request(new Output.Schedule("later", Duration.ofSeconds(1), fetch));
             return new Effect.Reply<>(behavior.state());
         });
-        behavior.declare(Fail.class, fail -> {
+        behavior.handlers().add(Fail.class, fail -> {
             say("never");
-            behavior.schedule("later", Duration.ofSeconds(1), fail);
+            behavior.turn().request(new Output.Schedule("later", Duration.ofSeconds(1), fail));
             throw new IllegalStateException("no");
         });
-        behavior.declare(Pipes.class, pipes -> {
+        behavior.handlers().add(Pipes.class, pipes -> {
             for (int i = 0; i < ((Pipes) pipes).count(); i++) {
-                behavior.pipe(home -> {});
+                behavior.turn().request(new Output.Pipe(home -> {}));
             }
             return new Effect.Done();
         });
-        behavior.declare(Tells.class, tells -> {
+        behavior.handlers().add(Tells.class, tells -> {
             say("added " + ((Tells) tells).by());
-            behavior.schedule("later", Duration.ofSeconds(1), tells);
-            behavior.pipe(home -> {});
+            behavior.turn().request(new Output.Schedule("later", Duration.ofSeconds(1), tells));
+            behavior.turn().request(new Output.Pipe(home -> {}));
             return new Effect.Write<Integer, String>(List.of(((Tells) tells).by()), total -> {
                 say("total " + total);
                 return "now " + total;
             });
         });
-        behavior.declare(Careless.class, careless -> {
-            behavior.persists();
+        behavior.handlers().add(Careless.class, careless -> {
+            behavior.turn().persists();
             return new Effect.Done();
         });
-        behavior.declare(Erase.class, erase -> {
-            behavior.persists();
+        behavior.handlers().add(Erase.class, erase -> {
+            behavior.turn().persists();
             return new Effect.Forget<Integer, String>(total -> "it was " + total);
         });
         behavior.open("t1", NOBODY);
@@ -177,14 +178,14 @@ class EntityBehaviorTest {
     @Test
     void a_timer_longer_than_its_host_can_keep_is_refused() {
         assertThatExceptionOfType(IllegalArgumentException.class)
-                .isThrownBy(() -> behavior.repeat("k", Duration.ofDays(101), new Fetch()))
+                .isThrownBy(() -> behavior.turn().request(new Output.Repeat("k", Duration.ofDays(101), new Fetch())))
                 .withMessageContaining("at most 100 days");
     }
 
     @Test
     void handlers_are_declared_in_the_constructor_or_not_at_all() {
         assertThatIllegalStateException()
-                .isThrownBy(() -> behavior.declare(String.class, text -> new Effect.Reply<>(text)))
+                .isThrownBy(() -> behavior.handlers().add(String.class, text -> new Effect.Reply<>(text)))
                 .withMessageContaining("must be called in the constructor");
     }
 
@@ -192,7 +193,8 @@ class EntityBehaviorTest {
     void a_saved_state_is_the_state_once_it_is_stored() {
         EntityBehavior keeper = new EntityBehavior("Keeper", () -> {}, () -> {});
         keeper.keep(1);
-        keeper.declare(Add.class, add -> new Effect.Save<Integer, String>(((Add) add).by(), state -> "kept " + state));
+        keeper.handlers()
+                .add(Add.class, add -> new Effect.Save<Integer, String>(((Add) add).by(), state -> "kept " + state));
         keeper.open("k", NOBODY);
 
         assertThat(keeper.receive(new Add(5))).containsExactly(new Output.Save(5));

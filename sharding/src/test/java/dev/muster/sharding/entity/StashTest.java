@@ -8,7 +8,6 @@ import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
 import dev.muster.sharding.delivery.Verdict;
-import dev.muster.sharding.entity.EntityInstance.Piped;
 import dev.muster.sharding.entity.RunningTimers.Fired;
 import java.util.ArrayList;
 import java.util.List;

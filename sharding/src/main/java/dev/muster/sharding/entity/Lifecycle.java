@@ -1,0 +1,286 @@
+package dev.muster.sharding.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.agenda.Agenda;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.Fatal;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.passivation.EvictionEntry;
+import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.storage.Storage.Report;
+import dev.muster.sharding.storage.Storage.Result;
+import java.time.Duration;
+import org.apache.pekko.actor.ActorRef;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * How the entities of one shard come into memory, fail, are erased, and leave.
+ *
+ * <pre>
+ *           a request              read                persist, save              written
+ *   ABSENT -----------&gt; READING ---------&gt; PRESENT -------------------&gt; WRITING ----------&gt; PRESENT
+ *     ^                    |                  |  \                         |
+ *     +--- failed ---------+---- LEAVE -------+   \ fails: READING again   +--- failed: ABSENT
+ *     +--- over: DOWN &lt;--- failed again and again -'
+ * </pre>
+ *
+ * <p>An entity that is to be erased is FORGETTING until nothing is left of it, and ABSENT then.
+ *
+ * <p>The state is in each {@link Activation}, so that an entity needs no object for this. Only the thread that runs an activation calls this for it.
+ */
+record Lifecycle(ShardHost shard, LocalEntities entities) {
+    /** Operators know these lines by that name. */
+    private static final Logger LOG = OneLineLogger.of(Activation.class);
+
+    enum State {
+        ABSENT,
+        ENTERING,
+        READING,
+        PRESENT,
+        WRITING,
+        FORGETTING,
+        DOWN
+    }
+
+    /** Only a request brings an entity into memory, or {@link LifecycleCommand#COME} unless its shard is about to stop. */
+    void begin(Activation entity, Object message) {
+        if (message instanceof Delivery delivery) {
+            Throwable failure = start(entity, delivery.trace());
+            if (failure == null) {
+                entity.dispatch(delivery);
+            } else {
+                entities.admission().notStarted(delivery, failure);
+            }
+        } else if (message == Activation.Wake.INSTANCE && !shard.isLeaving()) {
+            if (start(entity, TraceContext.NONE) == null) {
+                entity.dispatch(message);
+            }
+        } else if (message == LifecycleCommand.COME && !shard.isLeaving()) {
+            start(entity, TraceContext.NONE);
+        } else if (message instanceof Piped) {
+            entities.tallies().undelivered.increment();
+        }
+    }
+
+    /** Starts the entity because of what has that trace context, or stays down; the failure if it failed at once. */
+    private @Nullable Throwable start(Activation entity, String trace) {
+        Failures failures = entities.backoffs().of(entity.entityId());
+        long nowNanos = System.nanoTime();
+        if (!failures.isDue(nowNanos)) {
+            goDown(entity, failures, nowNanos, shard.isRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
+            return null;
+        }
+        entity.hasFailed = failures.inRow() > 0;
+        entity.entry = entities.arrived(entity);
+        if (!shard.isRemembered()) {
+            return restore(entity, trace);
+        }
+        entity.state = State.ENTERING;
+        shard.ownerActor().tell(new RememberedEntitiesActor.Enter(entity), ActorRef.noSender());
+        return null;
+    }
+
+    /** Begins a new instance with what is stored. */
+    private @Nullable Throwable restore(Activation entity, String trace) {
+        EntityInstance instance;
+        try {
+            entity.storage = entities.storageFor(entity, shard.ownerActor());
+            instance = new EntityInstance(entity, entities, entity.storage);
+        } catch (Throwable broken) { // whatever the user's constructor throws
+            return failed(entity, Fatal.survived(broken));
+        }
+        entity.instance = instance;
+        if (entity.storage == Storage.NONE) {
+            return activate(entity);
+        }
+        entity.state = State.READING;
+        instance.recovers(trace);
+        if (instance.mayAct()) {
+            entity.storage.read(instance);
+        } else {
+            entity.tell(new Report(entity.storage, Result.FAILED, new NotOwner("its node has no lease")));
+        }
+        return null;
+    }
+
+    /** It is on the list of remembered entities, or has read what is stored, or that has failed. */
+    void comeNearer(Activation entity, Report report) {
+        if (report.result() != Result.DONE) {
+            dismissIfFailed(entity, failed(entity, report.reason()));
+        } else {
+            dismissIfFailed(
+                    entity, entity.state == State.ENTERING ? restore(entity, TraceContext.NONE) : activate(entity));
+        }
+    }
+
+    private @Nullable Throwable activate(Activation entity) {
+        entity.state = State.PRESENT;
+        Throwable failure = entity.present().run(EntityBehavior::activate);
+        return failure == null ? null : failed(entity, failure);
+    }
+
+    /** It could not start. A remembered entity tries again by itself, others with the next request. */
+    private Throwable failed(Activation entity, Throwable cause) {
+        if (entity.hasFailed || cause instanceof NotOwner) {
+            LOG.warn("{} could not start: [{}]", entity.label(), cause.toString());
+        } else { // the stack is worth its lines once
+            LOG.warn("{} could not start", entity.label(), cause);
+        }
+        if (cause instanceof NotOwner && !shard.isRemembered()) {
+            entity.comesAgain();
+            leave(entity); // that was no failure of the entity's
+        } else {
+            giveUp(entity);
+        }
+        return cause;
+    }
+
+    private void dismissIfFailed(Activation entity, @Nullable Throwable failure) {
+        if (failure != null) {
+            entity.dismiss(waiter -> entities.admission().notStarted(waiter, failure));
+        }
+    }
+
+    /** It is not known what is stored, and this node may not be the owner any more: the entity leaves memory. */
+    void lost(Activation entity, Throwable cause) {
+        String store = entity.storage == Storage.NONE ? "the list of remembered entities" : entity.storage.name();
+        LOG.warn("[{}] leaves memory: {} failed: [{}]", entity.label(), store, cause.toString());
+        if (entity.isWriting()) {
+            entity.present().writeFailed(store + " failed the write", cause);
+        }
+        giveUp(entity);
+        entity.dismiss(entities.admission()::undelivered);
+    }
+
+    private void giveUp(Activation entity) {
+        long nowNanos = System.nanoTime();
+        Failures failures = entities.backoffs().failed(entity.entityId(), nowNanos);
+        entity.comesAgain();
+        leave(entity);
+        if (shard.isRemembered() && !shard.isLeaving()) {
+            goDown(entity, failures, nowNanos, LifecycleCommand.COME);
+        }
+    }
+
+    /** Its code has failed: it starts again from what is stored, at once or after its back-off. */
+    void startAgain(Activation entity, EntityFailure failure) {
+        LOG.warn("{}", failure.getMessage(), failure.getCause());
+        long nowNanos = System.nanoTime();
+        Failures failures = entities.backoffs().failed(entity.entityId(), nowNanos);
+        entity.hasFailed = true;
+        entity.comesAgain();
+        if (failures.isDue(nowNanos)) {
+            release(entity);
+            dismissIfFailed(entity, restore(entity, TraceContext.NONE));
+        } else {
+            leave(entity);
+            if (!shard.isLeaving()) {
+                goDown(entity, failures, nowNanos, LifecycleCommand.COME);
+            }
+            entity.dismiss(entities.admission()::down);
+        }
+    }
+
+    /** Stays down for as long as its failures demand, and then gets the command {@code then}. */
+    private static void goDown(Activation entity, Failures failures, long nowNanos, LifecycleCommand then) {
+        entity.state = State.DOWN;
+        entity.later(Duration.ofNanos(Math.max(1, failures.startsAtNanos() - nowNanos)), then);
+    }
+
+    void stayDown(Activation entity, Object message) {
+        if (message instanceof Delivery delivery) {
+            entities.admission().down(delivery);
+        } else if (message == Activation.Wake.INSTANCE) {
+            entity.comesAgain();
+        } else if (message instanceof LifecycleCommand) {
+            entity.state = State.ABSENT;
+            begin(entity, message);
+        }
+    }
+
+    /** Nothing is stored any more; then it must not come back by itself, either. */
+    void erased(Activation entity) {
+        if (entity.storage != Storage.NONE && shard.isRemembered()) {
+            entity.storage.close();
+            entity.storage = Storage.NONE;
+            shard.ownerActor().tell(new RememberedEntitiesActor.Forget(entity), ActorRef.noSender());
+            return;
+        }
+        try {
+            entity.present().forgotten();
+        } catch (EntityFailure failure) { // its caller knows
+            LOG.warn("[{}] is erased, but could not say so", entity.label(), failure.getCause());
+        }
+        entity.next(Agenda.NEVER);
+        entity.worked();
+        makeWay(entity);
+    }
+
+    /** Those who wait, if any, find the entity as it was at first. */
+    private void makeWay(Activation entity) {
+        LifecycleCommand command = entity.parting;
+        leave(entity);
+        if (entity.waiting == null || entity.waiting.requests() == 0) {
+            entity.waiting = null;
+            return;
+        }
+        entity.parting = command;
+        dismissIfFailed(entity, start(entity, TraceContext.NONE));
+    }
+
+    /** Leaves memory in good order. */
+    void part(Activation entity, LifecycleCommand command) {
+        entity.parting = null;
+        if (command == LifecycleCommand.MAKE_ROOM && entity.entry != null && entities.takesBack(entity.entry)) {
+            return;
+        }
+        entity.parting = command;
+        MessageRelay relay = entity.present().relay();
+        if (relay != null && relay.settles()) { // it leaves once that is written
+            return;
+        }
+        entity.parting = null;
+        if (relay != null) {
+            relay.rests();
+        }
+        Throwable failure = entity.present().run(EntityBehavior::passivate);
+        if (failure != null) {
+            LOG.warn("{} failed as it left memory", entity.label(), failure);
+        }
+        shard.forget(entity);
+        leave(entity);
+    }
+
+    /** Ends at once, whatever it did. */
+    void end(Activation entity, Throwable cause) {
+        if (entity.isWriting()) {
+            entity.present().writeFailed("it ended while it wrote", cause);
+        }
+        leave(entity);
+        entity.dismiss(entities.admission()::undelivered);
+    }
+
+    /** Leaves memory. Another instance may come in its place. */
+    private void leave(Activation entity) {
+        release(entity);
+        entity.state = State.ABSENT;
+        entity.parting = null;
+        EvictionEntry<Activation> left = entity.entry;
+        entity.entry = null;
+        if (left != null) {
+            entities.left(left);
+        }
+    }
+
+    private static void release(Activation entity) {
+        if (entity.instance != null) {
+            entity.instance.close();
+        }
+        entity.instance = null;
+        entity.storage.close();
+        entity.storage = Storage.NONE;
+    }
+}
