@@ -40,6 +40,24 @@ public final class Sharding implements AutoCloseable {
     private final ShardingNode node;
     private final StuckWorkflows stuck;
 
+    /** What entities find around them on a node. */
+    private record OnNode(Map<Class<?>, Region> regions, StuckWorkflows stuck) implements References {
+        @Override
+        public <T extends Entity<T>> EntityRef<T> to(Class<T> type, String id, EntityBehavior sender) {
+            return ShardedRef.ofEntity(region(regions, type), checked(id), sender);
+        }
+
+        @Override
+        public Instant now() {
+            return Instant.now();
+        }
+
+        @Override
+        public Object worker() {
+            return Thread.currentThread();
+        }
+    }
+
     private Sharding(ProtocolTable protocol, Map<Class<?>, Region> regions, ShardingNode node, StuckWorkflows stuck) {
         this.stuck = stuck;
         this.protocol = protocol;
@@ -58,27 +76,7 @@ public final class Sharding implements AutoCloseable {
         ShardingNode node = ShardingNode.start(system.classicSystem());
         Map<Class<?>, Region> regions = new ConcurrentHashMap<>();
         StuckWorkflows stuck = new StuckWorkflows();
-        References references = new References() {
-            @Override
-            public <T extends Entity<T>> EntityRef<T> to(Class<T> type, String id, EntityBehavior sender) {
-                return ShardedRef.ofEntity(region(regions, type), checked(id), sender);
-            }
-
-            @Override
-            public Instant now() {
-                return Instant.now();
-            }
-
-            @Override
-            public StuckWorkflows stuck() {
-                return stuck;
-            }
-
-            @Override
-            public Object worker() {
-                return Thread.currentThread();
-            }
-        };
+        References references = new OnNode(regions, stuck);
         Rebuilds rebuilds = new Rebuilds();
         Courier courier = new StoredMessages(node);
         for (EntityType<?> type : types) {

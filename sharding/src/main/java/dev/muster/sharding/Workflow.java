@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.workflow.Progress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Steps that span several entities or outside services, and what undoes them when a later one is refused. Whatever dies in between, it goes on where it
@@ -65,7 +67,13 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /** A call to the outside is over. */
     @Wire("Workflow.Returned")
     record Returned<W extends Workflow<W, P>, P>(int turn, int before, String failure, boolean isRefused)
-            implements Request<W, Void> {}
+            implements Request<W, Void> {
+        static <W extends Workflow<W, P>, P> Returned<W, P> of(Progress at, @Nullable Throwable failure) {
+            boolean isRefused = failure instanceof RequestRejected;
+            String text = failure == null ? "" : isRefused ? String.valueOf(failure.getMessage()) : failure.toString();
+            return new Returned<>(at.turn(), at.failures(), text, isRefused);
+        }
+    }
 
     @Wire("Workflow.Forget")
     record Forget<W extends Workflow<W, P>, P>() implements Request<W, Void> {}

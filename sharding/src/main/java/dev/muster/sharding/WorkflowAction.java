@@ -2,7 +2,10 @@ package dev.muster.sharding;
 
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.workflow.Awaited;
 import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -17,11 +20,30 @@ public final class WorkflowAction<R> {
     private final Kind kind;
 
     /** What it is. */
-    sealed interface Kind {}
+    sealed interface Kind {
+        /** What a workflow waits for that has begun it. */
+        default Awaited awaited() {
+            if (this instanceof Ask) {
+                return Awaited.ANSWER;
+            }
+            return this instanceof Call ? Awaited.CALL : this instanceof Pause ? Awaited.TIME : Awaited.VALUE;
+        }
+    }
 
     record Ask(EntityName to, Encoded message) implements Kind {}
 
-    record Call(Function<String, ? extends CompletionStage<?>> service) implements Kind {}
+    record Call(Function<String, ? extends CompletionStage<?>> service) implements Kind {
+        /** Makes the call of a step; what the user's code throws fails the stage. */
+        CompletionStage<?> start(String key, String step) {
+            try {
+                return Objects.requireNonNull(
+                        service.apply(key),
+                        () -> "the call of [" + step + "] must return a CompletionStage, returned null");
+            } catch (RuntimeException thrown) {
+                return CompletableFuture.failedStage(thrown);
+            }
+        }
+    }
 
     record Pause(Instant until) implements Kind {}
 

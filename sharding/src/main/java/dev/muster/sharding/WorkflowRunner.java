@@ -15,7 +15,6 @@ import dev.muster.sharding.WorkflowAction.Ask;
 import dev.muster.sharding.WorkflowAction.Call;
 import dev.muster.sharding.WorkflowAction.Kind;
 import dev.muster.sharding.WorkflowAction.Nothing;
-import dev.muster.sharding.WorkflowAction.Pause;
 import dev.muster.sharding.WorkflowAction.Refuse;
 import dev.muster.sharding.WorkflowAction.Thrown;
 import dev.muster.sharding.behavior.Output;
@@ -31,15 +30,11 @@ import dev.muster.sharding.workflow.Progress;
 import dev.muster.sharding.workflow.Run;
 import dev.muster.sharding.workflow.Saga;
 import dev.muster.sharding.workflow.StepRule;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,18 +45,12 @@ import org.slf4j.Logger;
  */
 final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
-    /** An attempt that takes longer counts as failed. Its answer still counts when it comes. */
-    private static final Duration LONGEST_CALL = Duration.ofMinutes(1);
 
     /** One whose step is missing is listed for so long after it has come into memory. */
     private static final Duration MISSES = Duration.ofHours(2);
 
     /** One whose answer cannot be kept is listed for so long after it has come. It comes again sooner. */
     private static final Duration UNKEPT = Duration.ofMinutes(2);
-
-    private static final String NEXT = "workflow: next";
-    private static final String DEADLINE = "workflow: deadline";
-    private static final String END = "workflow: end";
 
     private final Workflow<W, P> workflow;
     private final Map<String, WorkflowStep<P, ?>> steps;
@@ -80,15 +69,6 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             super(why);
             this.why = why;
         }
-
-        String text() {
-            return why.toString();
-        }
-    }
-
-    /** An input to the machine. */
-    private interface Input {
-        void to(Saga saga);
     }
 
     WorkflowRunner(Workflow<W, P> workflow, Map<String, WorkflowStep<P, ?>> steps) {
@@ -125,7 +105,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     P plan() {
         P plan = run().latest();
         if (plan == null) {
-            throw new IllegalStateException(name() + " has no plan: nobody has started it");
+            throw new IllegalStateException(self() + " has no plan: nobody has started it");
         }
         return plan;
     }
@@ -134,8 +114,8 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     void resume() {
         Progress at = run().progress();
         WorkflowStep<P, ?> step = steps.get(at.step());
-        if (step == null && !at.step().isEmpty()) {
-            LOG.warn("{} cannot go on: {}", name(), missing(at));
+        if (isUnknown(at)) {
+            LOG.warn("{} cannot go on: {}", self(), Saga.missing(at.step()));
             list(status(), true, MISSES);
         } else if (step != null && at.awaited() == Awaited.CALL && decide(step, at, plan()) instanceof Call call) {
             begin(call, run());
@@ -150,7 +130,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         }
         return before.equals(plan) || encoded(before).equals(encoded(plan)) // arrays are equal then, too
                 ? workflow.reply(status())
-                : workflow.reject(name() + " was started with another plan");
+                : workflow.reject(self() + " was started with another plan");
     }
 
     private Encoded encoded(P plan) {
@@ -162,32 +142,32 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return new Saga(rules(), run().progress()).takes(name)
                 ? goOn(run(), step.kept(plan(), value), saga -> saga.received(name, millis()))
                         .thenDone()
-                : workflow.reject(name() + " does not wait at the step [" + name + "]: " + status());
+                : workflow.reject(self() + " does not wait at the step [" + name + "]: " + status());
     }
 
     private Effect<WorkflowStatus> retry() {
         return run().progress().awaited() == Awaited.RETRY
                 ? goOn(run(), plan(), Saga::retry).thenReply(this::statusOf)
-                : workflow.reject(name() + " has nothing to try again: " + status());
+                : workflow.reject(self() + " has nothing to try again: " + status());
     }
 
     private Effect<WorkflowStatus> skip(String step) {
         Progress at = run().progress();
         if (at.step().isEmpty() || !at.step().equals(step)) {
-            return workflow.reject(name() + " is not at the step [" + step + "]: " + status());
+            return workflow.reject(self() + " is not at the step [" + step + "]: " + status());
         }
         if (!new Saga(rules(), at).maySkip() && status().phase() != WorkflowStatus.Phase.STUCK) {
-            return workflow.reject(name() + " waits for the answer to the step [" + step
+            return workflow.reject(self() + " waits for the answer to the step [" + step
                     + "], which may still be a refusal; ask again when it has come or the workflow is stuck");
         }
-        LOG.info("{} skips the step [{}]", name(), step);
+        LOG.info("{} skips the step [{}]", self(), step);
         return goOn(run(), plan(), saga -> saga.worked(at.turn(), millis())).thenReply(this::statusOf);
     }
 
     private Effect<WorkflowStatus> undo(String reason) {
         Phase phase = run().progress().phase();
         if (phase == Phase.NEW || phase == Phase.DONE) {
-            return workflow.reject(name() + " cannot be undone: " + status());
+            return workflow.reject(self() + " cannot be undone: " + status());
         }
         return phase == Phase.RUNNING
                 ? goOn(run(), plan(), saga -> saga.giveUp(reason, millis())).thenReply(this::statusOf)
@@ -196,7 +176,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
 
     private Effect<Void> forget() {
         if (!status().isOver()) {
-            return workflow.reject(name() + " is not over: " + status());
+            return workflow.reject(self() + " is not over: " + status());
         }
         workflow.behavior().turn().persists();
         return new Persisted<Run<P>>(workflow).thenDone();
@@ -219,7 +199,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         try {
             return worked(call.turn(), value);
         } catch (Unkept thrown) {
-            return advance(saga -> saga.unkept(call.turn(), thrown.text()));
+            return advance(saga -> saga.unkept(call.turn(), thrown.why.toString()));
         }
     }
 
@@ -237,8 +217,8 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     @Override
     public void requireKnown(String turn) {
         Progress at = run().progress();
-        if (Integer.parseInt(turn) == at.turn() && !at.step().isEmpty() && !steps.containsKey(at.step())) {
-            throw new NotYet(missing(at));
+        if (Integer.parseInt(turn) == at.turn() && isUnknown(at)) {
+            throw new NotYet(Saga.missing(at.step()));
         }
     }
 
@@ -250,7 +230,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         } catch (Unkept thrown) {
             WorkflowStatus now = statusOf(run());
             WorkflowStatus stuck =
-                    new WorkflowStatus(WorkflowStatus.Phase.STUCK, now.step(), now.since(), thrown.text());
+                    new WorkflowStatus(WorkflowStatus.Phase.STUCK, now.step(), now.since(), thrown.why.toString());
             workflow.behavior().stuck().add(self(), stuck, workflow.now(), UNKEPT);
             throw thrown.why;
         }
@@ -259,21 +239,21 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     @Override
     public Effect<Void> rejected(String turn, String reason) {
         if (Integer.parseInt(turn) != run().progress().turn()) {
-            LOG.warn("{} has skipped a step whose request was then refused: [{}]", name(), reason);
+            LOG.warn("{} has skipped a step whose request was then refused: [{}]", self(), reason);
         }
         return advance(saga -> saga.refused(Integer.parseInt(turn), reason, millis()));
     }
 
-    private Effect<Void> advance(Input input) {
+    private Effect<Void> advance(Consumer<Saga> input) {
         return run().plan() == null
                 ? workflow.done()
                 : goOn(run(), plan(), input).thenDone();
     }
 
     /** Gives the machine its input, runs the functions of steps until there is something to wait for, and stores all that. */
-    private Persisted<Run<P>> goOn(Run<P> run, P plan, Input input) {
+    private Persisted<Run<P>> goOn(Run<P> run, P plan, Consumer<Saga> input) {
         Saga saga = new Saga(rules(), run.progress());
-        input.to(saga);
+        input.accept(saga);
         P latest = plan;
         Kind kind = new Nothing();
         while (saga.isToBegin()) {
@@ -287,7 +267,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             } else if (kind instanceof Thrown thrown) {
                 saga.blocked(thrown.text());
             } else {
-                saga.waitsFor(waitFor(kind), millis());
+                saga.waitsFor(kind.awaited(), millis());
             }
         }
         return store(run, run.at(latest, saga.progress()), kind, saga.pauseMillis());
@@ -300,7 +280,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             saga.worked(at.turn(), millis());
             return next;
         } catch (Unkept thrown) {
-            saga.blocked(thrown.text());
+            saga.blocked(thrown.why.toString());
             return plan;
         }
     }
@@ -310,7 +290,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         try {
             return step.kept(plan, value);
         } catch (RuntimeException thrown) { // another release may do better
-            LOG.warn("keep(...) for the step [{}] of {} has thrown", at.step(), name(), thrown);
+            LOG.warn("keep(...) for the step [{}] of {} has thrown", at.step(), self(), thrown);
             throw new Unkept(thrown);
         }
     }
@@ -320,25 +300,15 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         try {
             return at.phase() == Phase.UNDOING ? step.undo(plan) : step.act(plan);
         } catch (RuntimeException thrown) { // another release may do better
-            LOG.warn("the step [{}] of {} has thrown", at.step(), name(), thrown);
+            LOG.warn("the step [{}] of {} has thrown", at.step(), self(), thrown);
             return new Thrown(thrown.toString());
         }
-    }
-
-    private static Awaited waitFor(Kind kind) {
-        if (kind instanceof Ask) {
-            return Awaited.ANSWER;
-        }
-        if (kind instanceof Call) {
-            return Awaited.CALL;
-        }
-        return kind instanceof Pause ? Awaited.TIME : Awaited.VALUE;
     }
 
     private Persisted<Run<P>> store(Run<P> before, Run<P> after, Kind kind, long pauseMillis) {
         Progress next = after.progress();
         if (next.isStuck() && !before.progress().isStuck()) {
-            LOG.warn("{} is stuck at the step [{}]: [{}]", name(), next.step(), next.trouble());
+            LOG.warn("{} is stuck at the step [{}]: [{}]", self(), next.step(), next.trouble());
         }
         workflow.behavior().turn().persists();
         Persisted<Run<P>> write = new Persisted<>(workflow, after);
@@ -353,9 +323,10 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         } else if (next.awaited() == Awaited.CALL && kind instanceof Call call) {
             begin(call, after);
         }
-        remind(write, before.progress(), next, kind, pauseMillis);
-        limit(write, before.progress(), next);
-        if (isOver(next)) {
+        WorkflowReminders reminders = new WorkflowReminders(write, before.progress(), next);
+        reminders.comeBack(kind, workflow.now(), pauseMillis);
+        reminders.limit(limitOf(before.progress()), limitOf(next), kept);
+        if (next.isOver()) {
             watchers.replyAll(statusOf(after));
         }
         return write;
@@ -374,43 +345,6 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         });
     }
 
-    /** Has the workflow come back when there is something to do, wherever it is by then. */
-    private void remind(Persisted<?> write, Progress before, Progress next, Kind kind, long pauseMillis) {
-        Instant now = workflow.now();
-        Due<W, P> due = new Due<>(next.turn());
-        if (next.awaited() == Awaited.TIME && kind instanceof Pause pause) {
-            write.remindAt(NEXT, pause.until(), due);
-        } else if (next.awaited() == Awaited.CALL && kind instanceof Call) {
-            write.remindAt(NEXT, now.plus(LONGEST_CALL), due);
-        } else if (next.failures() > 0 && (next.failures() != before.failures() || next.turn() != before.turn())) {
-            write.remindAt(NEXT, now.plusMillis(pauseMillis), due);
-        } else if (isTimed(before) && !isTimed(next)) {
-            write.cancelReminder(NEXT);
-        }
-    }
-
-    private static boolean isTimed(Progress progress) {
-        return progress.awaited() == Awaited.TIME
-                || progress.awaited() == Awaited.CALL
-                || progress.awaited() == Awaited.RETRY;
-    }
-
-    /** Looks after deadlines: that of the step, and that of the status. */
-    private void limit(Persisted<?> write, Progress before, Progress next) {
-        if (next.turn() == before.turn()) {
-            return;
-        }
-        Duration limit = limitOf(next);
-        if (limit != null) {
-            write.remind(DEADLINE, limit, new Late<W, P>(next.turn()));
-        } else if (limitOf(before) != null) {
-            write.cancelReminder(DEADLINE);
-        }
-        if (isOver(next) && kept != null) {
-            write.remind(END, kept, new Forget<W, P>());
-        }
-    }
-
     private @Nullable Duration limitOf(Progress at) {
         WorkflowStep<P, ?> step = at.phase() == Phase.RUNNING ? steps.get(at.step()) : null;
         return step == null ? null : step.within();
@@ -419,43 +353,14 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     /** Calls a service when what leads to that is stored. The value stays here: it has no form in which it could be sent. */
     private void begin(Call call, Run<P> run) {
         Progress at = run.progress();
-        String key = key(run);
+        String key = run.callKey(self().type(), workflow.id());
         workflow.behavior()
                 .turn()
-                .request(new Output.Pipe(mailbox -> started(call, key, at.step())
+                .request(new Output.Pipe(mailbox -> call.start(key, at.step())
                         .whenComplete((value, failure) -> mailbox.accept(() -> {
                             returned = value;
-                            return returnedOf(at, failure == null ? null : Entity.causeOf(failure));
+                            return Returned.<W, P>of(at, failure == null ? null : Entity.causeOf(failure));
                         }))));
-    }
-
-    private Returned<W, P> returnedOf(Progress at, @Nullable Throwable failure) {
-        boolean isRefused = failure instanceof RequestRejected;
-        String text = failure == null ? "" : isRefused ? String.valueOf(failure.getMessage()) : failure.toString();
-        return new Returned<>(at.turn(), at.failures(), text, isRefused);
-    }
-
-    private static CompletionStage<?> started(Call call, String key, String step) {
-        try {
-            CompletionStage<?> stage = call.service().apply(key);
-            return Objects.requireNonNull(
-                    stage, () -> "the call of [" + step + "] must return a CompletionStage, returned null");
-        } catch (RuntimeException thrown) {
-            return CompletableFuture.failedStage(thrown);
-        }
-    }
-
-    /** Each attempt of a step has the same, and nothing else has it. */
-    private String key(Run<P> run) {
-        Progress at = run.progress();
-        String text = String.join(
-                "|",
-                WireNames.of(workflow.getClass()),
-                workflow.id(),
-                Long.toString(run.startedMillis()),
-                at.phase().name(),
-                at.step());
-        return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString();
     }
 
     private WorkflowStatus status() {
@@ -463,12 +368,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         WorkflowStatus listed = run().progress().awaited() == Awaited.ANSWER
                 ? workflow.behavior().stuck().of(self(), workflow.now())
                 : null;
-        if (listed == null
-                || !listed.step().equals(stored.step())
-                || !listed.since().equals(stored.since())) {
-            return stored;
-        }
-        return listed;
+        return listed != null && listed.isAtStepOf(stored) ? listed : stored;
     }
 
     private EntityName self() {
@@ -476,34 +376,12 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private WorkflowStatus statusOf(Run<P> run) {
-        Progress at = run.progress();
-        boolean isUnknown = !at.step().isEmpty() && !steps.containsKey(at.step());
-        String reason = isUnknown ? missing(at) : at.trouble().isEmpty() ? at.undoBecause() : at.trouble();
-        return new WorkflowStatus(
-                isUnknown ? WorkflowStatus.Phase.STUCK : phaseOf(at),
-                at.step(),
-                Instant.ofEpochMilli(at.sinceMillis()),
-                reason);
+        return WorkflowStatus.of(run.progress(), isUnknown(run.progress()));
     }
 
-    private static WorkflowStatus.Phase phaseOf(Progress at) {
-        if (at.isStuck()) {
-            return WorkflowStatus.Phase.STUCK;
-        }
-        if (at.phase() == Phase.RUNNING && !at.undoBecause().isEmpty()) {
-            return WorkflowStatus.Phase.UNDOING;
-        }
-        return at.phase() == Phase.RUNNING && (at.awaited() == Awaited.TIME || at.awaited() == Awaited.VALUE)
-                ? WorkflowStatus.Phase.WAITING
-                : WorkflowStatus.Phase.valueOf(at.phase().name());
-    }
-
-    private static boolean isOver(Progress at) {
-        return at.phase() == Phase.DONE || at.phase() == Phase.UNDONE;
-    }
-
-    private static String missing(Progress at) {
-        return "this release has no step [" + at.step() + "]";
+    /** Whether it is at a step that this release does not have. */
+    private boolean isUnknown(Progress at) {
+        return !at.step().isEmpty() && !steps.containsKey(at.step());
     }
 
     private List<StepRule> rules() {
@@ -517,9 +395,5 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     @SuppressWarnings("unchecked") // what is stored for a workflow is only made here
     private Run<P> run() {
         return (Run<P>) workflow.behavior().state();
-    }
-
-    private String name() {
-        return WireNames.of(workflow.getClass()) + " [" + workflow.id() + "]";
     }
 }

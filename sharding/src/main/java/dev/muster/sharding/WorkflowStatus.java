@@ -1,6 +1,9 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.workflow.Awaited;
+import dev.muster.sharding.workflow.Progress;
+import dev.muster.sharding.workflow.Saga;
 import java.time.Instant;
 
 /**
@@ -35,5 +38,23 @@ public record WorkflowStatus(Phase phase, String step, Instant since, String rea
     /** Whether nothing more will happen. */
     public boolean isOver() {
         return phase == Phase.DONE || phase == Phase.UNDONE;
+    }
+
+    boolean isAtStepOf(WorkflowStatus other) {
+        return step.equals(other.step) && since.equals(other.since);
+    }
+
+    /** What users see of a stored progress, at a step that this release may not know. */
+    static WorkflowStatus of(Progress at, boolean isUnknown) {
+        String reason = isUnknown ? Saga.missing(at.step()) : at.trouble().isEmpty() ? at.undoBecause() : at.trouble();
+        Phase phase = isUnknown || at.isStuck()
+                ? Phase.STUCK
+                : Phase.valueOf(at.phase().name());
+        if (phase == Phase.RUNNING && !at.undoBecause().isEmpty()) {
+            phase = Phase.UNDOING;
+        } else if (phase == Phase.RUNNING && (at.awaited() == Awaited.TIME || at.awaited() == Awaited.VALUE)) {
+            phase = Phase.WAITING;
+        }
+        return new WorkflowStatus(phase, at.step(), Instant.ofEpochMilli(at.sinceMillis()), reason);
     }
 }

@@ -10,7 +10,7 @@ public final class RoundTrip {
 
     /** The request as an entity of a type would receive it. */
     public static Object request(Class<?> entity, Object request) {
-        JavaType type = TypeProtocol.typeOf(request.getClass(), entity);
+        JavaType type = RequestTypes.typeOf(request.getClass(), entity);
         String what = WireNames.readable(request.getClass());
         Object received = there(type, request, what);
         if (received == null) {
@@ -24,7 +24,7 @@ public final class RoundTrip {
         Class<?> type = request.getClass();
         String what = WireNames.readable(type);
         return new Encoded(
-                WireNames.of(type), new Cbor(WireCodec.encode(TypeProtocol.typeOf(type, entity), request, what)));
+                WireNames.of(type), new Cbor(WireCodec.encode(RequestTypes.typeOf(type, entity), request, what)));
     }
 
     /** The same for an entity whose protocol is known. */

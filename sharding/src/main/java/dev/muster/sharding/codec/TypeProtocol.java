@@ -2,19 +2,13 @@ package dev.muster.sharding.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.Entity;
 import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.codec.Upcasts.Downcast;
 import dev.muster.sharding.forms.Forms;
 import dev.muster.sharding.workflow.Run;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** What one entity type accepts, answers and stores: the allow-list of its requests, replies, events and state. Immutable. */
 public final class TypeProtocol {
     private final String name;
-    private final Map<String, JavaType> requestsByName = new LinkedHashMap<>();
-    private final Map<Class<?>, JavaType> repliesByRequest = new LinkedHashMap<>();
+    private final RequestTypes requests;
     private final Set<Class<?>> unchangeable = new HashSet<>();
     private final Set<Class<?>> unchangeablyAnswered = new HashSet<>();
     private final StoredForms events;
@@ -58,9 +51,9 @@ public final class TypeProtocol {
         this.name = WireNames.of(entity);
         this.events = new StoredForms(name, "event");
         this.states = new StoredForms(name, "state");
-        requireComplete(entity, handled);
+        this.requests = new RequestTypes(entity, handled);
         WireShape shape = new WireShape(name);
-        handled.forEach(request -> addRequest(entity, request, shape));
+        handled.forEach(request -> addRequest(request, shape));
         this.isDurable = isDurable(entity);
         this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entity);
         if (Workflow.class.isAssignableFrom(entity)) {
@@ -71,17 +64,7 @@ public final class TypeProtocol {
         } else if (isEventSourced) {
             addEvents(entity, upcasts.applyVersion(), shape);
         }
-        upcasts.forEach(
-                (earlier, upcast) -> {
-                    JavaType type = WireCodec.types().constructType(earlier);
-                    events.addEarlier(WireNames.of(earlier), type, upcast);
-                    describeEarlier("event " + WireNames.of(earlier), type, shape);
-                },
-                (earlier, upcast) -> {
-                    JavaType type = WireCodec.types().constructType(earlier);
-                    states.addEarlier(name, type, upcast);
-                    describeEarlier("state", type, shape);
-                });
+        addEarlier(upcasts, shape);
         this.downcasts = Map.copyOf(upcasts.downcasts());
         downcasts.forEach((present, downcast) -> {
             if (!(present == DurableEntity.class ? states : events).reads(downcast.earlier())) {
@@ -199,11 +182,7 @@ public final class TypeProtocol {
 
     /** Encodes a request. */
     public Encoded request(Object request) {
-        JavaType type = requestsByName.get(WireNames.of(request.getClass()));
-        if (type == null || type.getRawClass() != request.getClass()) {
-            throw new UnserializableMessage(
-                    name + " has no request " + request.getClass().getName());
-        }
+        JavaType type = requests.requestType(request.getClass());
         String what = WireNames.readable(type.getRawClass());
         return new Encoded(WireNames.of(type.getRawClass()), new Cbor(WireCodec.encode(type, request, what)));
     }
@@ -214,7 +193,7 @@ public final class TypeProtocol {
      * @throws NotYet when this release does not know it, or something in it that matters
      */
     public Object request(Encoded encoded) {
-        JavaType type = requestType(encoded);
+        JavaType type = requests.requestType(encoded);
         Object value = WireCodec.decodeRequest(type, encoded.cbor().bytes(), WireNames.readable(type.getRawClass()));
         if (value == null) {
             throw new UnserializableMessage("the request [" + encoded.name() + "] of " + name + " is null");
@@ -228,25 +207,19 @@ public final class TypeProtocol {
      * @throws NotYet when this release does not know it
      */
     public Class<?> requestClass(Encoded encoded) {
-        return requestType(encoded).getRawClass();
-    }
-
-    private JavaType requestType(Encoded encoded) {
-        JavaType type = requestsByName.get(encoded.name());
-        if (type == null) {
-            throw new NotYet(name + " has no request [" + encoded.name() + "]");
-        }
-        return type;
+        return requests.requestType(encoded).getRawClass();
     }
 
     /** Encodes the reply to a request. */
     public Cbor reply(Class<?> request, @Nullable Object reply) {
-        return new Cbor(WireCodec.encode(replyType(request), reply, "the reply to " + WireNames.readable(request)));
+        return new Cbor(
+                WireCodec.encode(requests.replyType(request), reply, "the reply to " + WireNames.readable(request)));
     }
 
     /** Decodes the reply to a request. */
     public @Nullable Object reply(Class<?> request, Cbor reply) {
-        return WireCodec.decode(replyType(request), reply.bytes(), "the reply to " + WireNames.readable(request));
+        return WireCodec.decode(
+                requests.replyType(request), reply.bytes(), "the reply to " + WireNames.readable(request));
     }
 
     /** Whether a request of that class may go to an entity of this process as it is: nobody can change it. */
@@ -335,43 +308,28 @@ public final class TypeProtocol {
         return stateForm;
     }
 
-    /** The type of a request to an entity. One that a generic class of entities declares may have the type parameters of that class. */
-    static JavaType typeOf(Class<?> request, Class<?> entity) {
-        int parameters = request.getTypeParameters().length;
-        Class<?> outer = request.getEnclosingClass();
-        if (parameters == 0 || outer == null || !outer.isAssignableFrom(entity)) {
-            return WireCodec.types().constructType(request);
-        }
-        JavaType[] known = WireCodec.types().constructType(entity).findTypeParameters(outer);
-        return known.length == parameters
-                ? WireCodec.types().constructParametricType(request, known)
-                : WireCodec.types().constructType(request);
-    }
-
-    private void addRequest(Class<?> entity, Class<?> request, WireShape shape) {
-        JavaType type = typeOf(request, entity);
-        if (!request.isRecord()
-                || request.getTypeParameters().length != type.getBindings().size()) {
-            throw new IllegalArgumentException(WireNames.readable(request) + " has a handler in " + name
-                    + " but is not a record without type parameters; requests must be");
-        }
-        if (WireNames.version(request) != 1) {
-            throw new IllegalArgumentException(
-                    WireNames.readable(request) + " is a request and has a version; only what is stored may have one");
-        }
-        JavaType reply = type.findTypeParameters(Request.class)[1];
-        put(type);
-        shape.addRequest(request);
-        repliesByRequest.put(request, reply);
-        if (WireShape.isUnchangeable(type)) {
+    private void addRequest(Class<?> request, WireShape shape) {
+        entries.add(requests.add(request, shape));
+        if (WireShape.isUnchangeable(requests.requestType(request))) {
             unchangeable.add(request);
         }
-        if (WireShape.isUnchangeable(reply)) {
+        if (WireShape.isUnchangeable(requests.replyType(request))) {
             unchangeablyAnswered.add(request);
         }
-        String where = WireNames.readable(request);
-        entries.add(name + " request " + WireNames.of(request) + shape.components(type, where) + " -> "
-                + shape.describe(reply, "the reply to " + where));
+    }
+
+    private void addEarlier(Upcasts upcasts, WireShape shape) {
+        upcasts.forEach(
+                (earlier, upcast) -> {
+                    JavaType type = WireCodec.types().constructType(earlier);
+                    events.addEarlier(WireNames.of(earlier), type, upcast);
+                    describeEarlier("event " + WireNames.of(earlier), type, shape);
+                },
+                (earlier, upcast) -> {
+                    JavaType type = WireCodec.types().constructType(earlier);
+                    states.addEarlier(name, type, upcast);
+                    describeEarlier("state", type, shape);
+                });
     }
 
     private void addState(JavaType type, WireShape shape) {
@@ -409,56 +367,5 @@ public final class TypeProtocol {
         if (applyVersion > 1) { // where nobody says so, the hash is as it always was
             entries.add(name + " apply " + applyVersion);
         }
-    }
-
-    private void put(JavaType request) {
-        String wireName = WireNames.of(request.getRawClass());
-        JavaType other = requestsByName.putIfAbsent(wireName, request);
-        if (other != null) {
-            throw new IllegalArgumentException(name + " has two requests with the wire name " + wireName + ": "
-                    + other.getRawClass().getName() + " and "
-                    + request.getRawClass().getName()
-                    + "; give one of them another with @Wire");
-        }
-    }
-
-    private static void requireComplete(Class<?> entity, Set<Class<?>> handled) {
-        for (Class<?> protocol : protocols(entity, handled)) {
-            for (Class<?> request : WireNames.leaves(protocol)) {
-                if (!handled.contains(request)) {
-                    throw new IllegalArgumentException(entity.getSimpleName() + " has no handler for "
-                            + request.getSimpleName() + "; add on(" + request.getSimpleName()
-                            + ".class, ...) to its constructor");
-                }
-            }
-        }
-    }
-
-    /** The sealed interfaces of the handled requests, and the requests declared inside the entity's class. */
-    private static Set<Class<?>> protocols(Class<?> entity, Set<Class<?>> handled) {
-        Set<Class<?>> found = new LinkedHashSet<>();
-        for (Class<?> type = entity; type != Entity.class && type != null; type = type.getSuperclass()) {
-            Arrays.stream(type.getDeclaredClasses())
-                    .filter(nested -> Request.class.isAssignableFrom(nested))
-                    .filter(nested -> nested.isSealed() || nested.isRecord())
-                    .forEach(found::add);
-        }
-        List<Class<?>> open = new ArrayList<>(handled);
-        while (!open.isEmpty()) {
-            for (Class<?> parent : open.remove(open.size() - 1).getInterfaces()) {
-                if (parent.isSealed() && Request.class.isAssignableFrom(parent) && found.add(parent)) {
-                    open.add(parent);
-                }
-            }
-        }
-        return found;
-    }
-
-    private JavaType replyType(Class<?> request) {
-        JavaType type = repliesByRequest.get(request);
-        if (type == null) {
-            throw new UnserializableMessage(name + " has no request " + request.getName());
-        }
-        return type;
     }
 }

@@ -15,7 +15,7 @@ record KeyedRef<E extends Entity<E>>(ShardedRef<E> entity, Region region, Reques
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     KeyedRef {
-        region.hosting().protocol().requireStored();
+        region.protocol().requireStored();
         region.hosting().requireFence();
     }
 

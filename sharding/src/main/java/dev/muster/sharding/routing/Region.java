@@ -1,10 +1,17 @@
 package dev.muster.sharding.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.HotEntity;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.asks.AskTarget;
+import dev.muster.sharding.asks.PendingAsk;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.entity.LocalEntities;
 import dev.muster.sharding.hotkeys.HotKeysFeed;
@@ -17,6 +24,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.duration.FiniteDuration;
 
 /** The shards of one entity type, seen from this node. Thread safe. */
-public final class Region {
+public final class Region implements AskTarget {
     private static final FiniteDuration CLUSTER_ANSWER = FiniteDuration.apply(2, TimeUnit.SECONDS);
     private static final Duration CLUSTER_PATIENCE = Duration.ofSeconds(3);
 
@@ -123,7 +131,9 @@ public final class Region {
     /** The entities of this node whose stored messages wait for their answers, first the one that has waited longest. */
     public List<UnansweredMessages> unanswered() {
         return paths.stream()
-                .flatMap(path -> path.unanswered().stream())
+                .flatMap(path -> path.activations().stream())
+                .map(Activation::unanswered)
+                .filter(Objects::nonNull)
                 .sorted(Comparator.comparing(UnansweredMessages::oldest))
                 .limit(MOST_UNANSWERED)
                 .toList();
@@ -176,6 +186,38 @@ public final class Region {
 
     List<ShardPath> paths() {
         return paths;
+    }
+
+    @Override
+    public TypeProtocol protocol() {
+        return hosting.protocol();
+    }
+
+    @Override
+    public void sendAgain(Delivery delivery) {
+        path(delivery.entityId()).send(delivery, null);
+    }
+
+    @Override
+    public AskTimeout timedOut(PendingAsk<?> ask) {
+        ShardPath path = path(ask.entityId());
+        NodeId owner = path.owner();
+        NodeId sentTo = ask.sentTo();
+        Duration waited = ask.waited();
+        String present = sentTo == null ? path.progressOf(ask.entityId(), owner) : progressAt(sentTo);
+        String refusal = ask.refusal();
+        return new AskTimeout(new AskTimeout.Circumstances(
+                hosting.typeName() + " [" + ask.entityId() + "]",
+                WireNames.readable(ask.request()),
+                waited.compareTo(ask.timeout()) < 0 ? waited : ask.timeout(),
+                path.shard().toString(),
+                owner == null ? null : owner.address(),
+                refusal == null ? present : "at first " + refusal + (present.isEmpty() ? "" : "; then " + present)));
+    }
+
+    private String progressAt(NodeId sentTo) {
+        String which = node.members().contains(sentTo) ? "has not answered" : "is not a member any more";
+        return "it was sent to " + sentTo.address() + ", which " + which;
     }
 
     /** Which node hosts the shard of an entity now; none when no node does. */

@@ -114,7 +114,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (host.isRemembered()) {
             openRememberedEntities();
         }
-        if (path.region().hosting().protocol().isStored()) {
+        if (path.region().protocol().isStored()) {
             agenda.begin();
         }
         path.hosts(host);

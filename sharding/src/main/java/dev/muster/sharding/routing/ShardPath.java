@@ -1,14 +1,8 @@
 package dev.muster.sharding.routing;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.ShardView;
-import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.asks.AskTarget;
-import dev.muster.sharding.asks.PendingAsk;
-import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.Activation;
@@ -23,8 +17,8 @@ import dev.muster.sharding.transport.Item;
 import dev.muster.sharding.transport.OutboundStreams;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
@@ -38,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lock of this object covers the route and the held messages. No code of a user runs under it or inside the gate.
  */
-final class ShardPath implements RouteOutput.Handler, AskTarget {
+final class ShardPath implements RouteOutput.Handler {
     private static final long NEVER = Long.MIN_VALUE;
 
     private final Region region;
@@ -91,15 +85,10 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
         this.shard = shard;
     }
 
-    /** Its entities on this node whose stored messages wait for their answers. */
-    List<UnansweredMessages> unanswered() {
+    /** Its entities in the memory of this node. */
+    Collection<Activation> activations() {
         ShardHost own = host;
-        return own == null
-                ? List.of()
-                : own.activations().stream()
-                        .map(Activation::unanswered)
-                        .filter(Objects::nonNull)
-                        .toList();
+        return own == null ? List.of() : own.activations();
     }
 
     ShardId shard() {
@@ -141,11 +130,6 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
             }
         }
         return activation;
-    }
-
-    @Override
-    public void sendAgain(Delivery delivery) {
-        send(delivery, null);
     }
 
     /** A message of another node, sent to the ownership epoch {@code epoch}. */
@@ -265,51 +249,16 @@ final class ShardPath implements RouteOutput.Handler, AskTarget {
         return present == null ? null : present.ownerActor();
     }
 
-    @Override
-    public TypeProtocol protocol() {
-        return region.hosting().protocol();
-    }
-
-    @Override
-    public AskTimeout timedOut(PendingAsk<?> ask) {
-        NodeId owner = owner();
-        Duration waited = ask.waited();
-        return new AskTimeout(new AskTimeout.Circumstances(
-                region.hosting().typeName() + " [" + ask.entityId() + "]",
-                WireNames.readable(ask.request()),
-                waited.compareTo(ask.timeout()) < 0 ? waited : ask.timeout(),
-                shard.toString(),
-                owner == null ? null : owner.address(),
-                progress(ask, owner)));
-    }
-
-    private String progress(PendingAsk<?> ask, @Nullable NodeId owner) {
-        String refusal = ask.refusal();
-        String present = presentProgress(ask, owner);
-        if (refusal == null) {
-            return present;
+    /** What becomes of a request that has not left this node, as a clause; empty when nothing is known. */
+    String progressOf(String entityId, @Nullable NodeId owner) {
+        if (owner != null) {
+            ShardHost present = host;
+            return present == null ? "" : present.progressOf(entityId);
         }
-        return "at first " + refusal + (present.isEmpty() ? "" : "; then " + present);
-    }
-
-    private String presentProgress(PendingAsk<?> ask, @Nullable NodeId owner) {
-        NodeId sentTo = ask.sentTo();
-        if (sentTo != null) {
-            return region.node().members().contains(sentTo)
-                    ? "it was sent to " + sentTo.address() + ", which has not answered"
-                    : "it was sent to " + sentTo.address() + ", which is not a member any more";
+        synchronized (this) {
+            long millis = Duration.ofNanos(System.nanoTime() - heldSinceNanos).toMillis();
+            return held.isEmpty() ? "" : held.size() + " requests have waited for it for up to " + millis + " ms";
         }
-        if (owner == null) {
-            return waiting();
-        }
-        ShardHost present = host;
-        return present == null ? "" : present.progressOf(ask.entityId());
-    }
-
-    /** What becomes of messages for this shard while its owner is not known, as a clause. */
-    private synchronized String waiting() {
-        long millis = Duration.ofNanos(System.nanoTime() - heldSinceNanos).toMillis();
-        return held.isEmpty() ? "" : held.size() + " requests have waited for it for up to " + millis + " ms";
     }
 
     /** What is known of the shard here. */

@@ -82,7 +82,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
 
     @Override
     public Encoded encoded(Object request) {
-        region.hosting().protocol().requireRemembers();
+        region.protocol().requireRemembers();
         region.hosting().requireFence();
         return region.hosting().encoded(request);
     }
@@ -120,7 +120,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
         } catch (UnserializableMessage unserializable) {
             return unsent(unserializable, activity);
         }
-        PendingAsk<R> pending = region.node().asks().open(path, id, request.getClass(), timeout, activity);
+        PendingAsk<R> pending = region.node().asks().open(region, id, request.getClass(), timeout, activity);
         if (!pending.isGivenUp()) {
             Delivery delivery = new Delivery(region.hosting().typeName(), id, payload, pending, key, trace);
             pending.sends(delivery);

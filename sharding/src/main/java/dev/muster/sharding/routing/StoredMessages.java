@@ -34,7 +34,7 @@ public final class StoredMessages implements Courier {
     public CompletionStage<@Nullable Object> send(Outgoing message, SendKey key) {
         try {
             Region region = region(message.to());
-            Class<?> asked = region.hosting().protocol().requestClass(message.message());
+            Class<?> asked = region.protocol().requestClass(message.message());
             return ask(message.to(), message.message(), key, asked, message.trace());
         } catch (NotYet unknown) {
             return CompletableFuture.failedFuture(new NotOwner(String.valueOf(unknown.getMessage())));
@@ -55,17 +55,17 @@ public final class StoredMessages implements Courier {
 
     @Override
     public Object read(Outgoing message) {
-        return region(message.to()).hosting().protocol().request(message.message());
+        return region(message.to()).protocol().request(message.message());
     }
 
     private CompletionStage<@Nullable Object> ask(
             EntityName to, Encoded request, DeliveryKey key, Class<?> asked, String trace) {
-        ShardPath path = region(to).path(to.id());
-        PendingAsk<@Nullable Object> pending = node.asks().open(path, to.id(), asked, PATIENCE);
+        Region region = region(to);
+        PendingAsk<@Nullable Object> pending = node.asks().open(region, to.id(), asked, PATIENCE);
         if (!pending.isGivenUp()) {
             Delivery delivery = new Delivery(to.type(), to.id(), request, pending, key, trace);
             pending.sends(delivery);
-            path.send(delivery, null);
+            region.path(to.id()).send(delivery, null);
         }
         return pending;
     }

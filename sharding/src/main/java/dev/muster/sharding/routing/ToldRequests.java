@@ -35,7 +35,7 @@ final class ToldRequests implements Told {
         Object request;
         try {
             request = told.request() instanceof Encoded encoded
-                    ? region.hosting().protocol().request(encoded)
+                    ? region.protocol().request(encoded)
                     : told.request();
         } catch (NotYet | UnserializableMessage malformed) { // this node never told that
             region.node().tallies().unserializableMessages.increment();
@@ -44,7 +44,7 @@ final class ToldRequests implements Told {
         PendingAsk<Object> ask = region.node()
                 .asks()
                 .open(
-                        region.path(told.entityId()),
+                        region,
                         told.entityId(),
                         request.getClass(),
                         region.hosting().settings().askTimeout());

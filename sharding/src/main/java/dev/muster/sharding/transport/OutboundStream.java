@@ -4,13 +4,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.MessageLimit;
 import dev.muster.sharding.delivery.Answer;
 import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.DeliveryKey;
-import dev.muster.sharding.delivery.ReplyTo;
-import dev.muster.sharding.delivery.RequestKey;
-import dev.muster.sharding.delivery.Verdict;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -46,7 +41,7 @@ public final class OutboundStream implements Runnable {
     private final Network network;
     private final End end;
     private final ActorRef inboundStream;
-    private final Receiver limit;
+    private final Receiver receiver;
     private final Queue<Item> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger waiting = new AtomicInteger();
     /** How many bytes the requests have that wait. */
@@ -97,22 +92,12 @@ public final class OutboundStream implements Runnable {
         this.network = network;
         this.end = end;
         this.inboundStream = network.inboundStreamOf(end.node(), end.stream());
-        this.limit = new Receiver(network, end.node());
-        this.order = new SendOrder(limit::wantsPieces);
+        this.receiver = new Receiver(network, end.node());
+        this.order = new SendOrder(receiver::wantsPieces);
     }
 
-    NodeId node() {
-        return end.node();
-    }
-
-    /** Whether the node knows the answer "not yet". */
-    boolean leadsToWhoKnowsNotYet() {
-        return network.incoming().knowsNotYet(end.node());
-    }
-
-    /** How large a message the node takes. */
-    MessageLimit limit() {
-        return limit.get();
+    Receiver receiver() {
+        return receiver;
     }
 
     /**
@@ -122,7 +107,7 @@ public final class OutboundStream implements Runnable {
      */
     boolean request(Item.Request request) {
         if (request.delivery().replyTo().isTold()) {
-            limit.requireFit(request);
+            receiver.requireFit(request);
         }
         if (waiting.get() - answers.get() >= MOST_WAITING || waitingBytes.get() >= MOST_WAITING_BYTES) {
             network.tallies().fullStreams.increment();
@@ -345,23 +330,15 @@ public final class OutboundStream implements Runnable {
     /** A message as it travels; null when it cannot, which whoever asked has learned then. */
     private @Nullable Next encoded(Item item) {
         try {
-            if (item instanceof Item.Request request) {
-                limit.requireFit(request);
-                Delivery delivery = request.delivery();
-                DeliveryKey key = delivery.key();
-                if (key != null && !network.incoming().knows(end.node(), key)) {
-                    leaves(item);
-                    String text = delivery.label() + " is on " + end.node().address()
-                            + ", which is of a release without "
-                            + (key instanceof RequestKey ? "once(...)" : "thenSend(...)");
-                    network.answering().execute(() -> delivery.replyTo().notYet(delivery, text));
-                    return null;
-                }
+            if (item instanceof Item.Request request && !receiver.takes(request)) {
+                leaves(item);
+                receiver.sendBack(request.delivery());
+                return null;
             }
             return new Next(item, ItemFrames.write(item, network.protocols()));
         } catch (UnserializableMessage unserializable) {
             leaves(item);
-            refuse(item, String.valueOf(unserializable.getMessage()));
+            receiver.refuse(item, String.valueOf(unserializable.getMessage()));
             return null;
         }
     }
@@ -372,18 +349,6 @@ public final class OutboundStream implements Runnable {
             answers.decrementAndGet();
         }
         return item;
-    }
-
-    private void refuse(Item item, String reason) {
-        network.tallies().unserializableMessages.increment();
-        if (item instanceof Item.Request request) {
-            fail(request.delivery().replyTo(), Verdict.UNSERIALIZABLE, reason);
-        }
-    }
-
-    /** Not here: whoever asked may have attached anything. */
-    private void fail(ReplyTo asker, Verdict verdict, String text) {
-        network.answering().execute(() -> asker.fail(verdict, text));
     }
 
     /** A message does not wait any more, though it was not sent. */
@@ -422,16 +387,6 @@ public final class OutboundStream implements Runnable {
 
     private void drop(Item item) {
         leaves(item);
-        if (item instanceof Item.Request request) {
-            Delivery delivery = request.delivery();
-            network.tallies().unsentRequests.increment();
-            String text = delivery.label() + " was on " + end.node().address()
-                    + ", which has left the cluster before this request was sent there; nothing was done";
-            fail(delivery.replyTo(), Verdict.NOT_OWNER, text);
-        } else if (item instanceof Item.Reply) {
-            network.tallies().unsentAnswers.increment();
-        } else if (item instanceof Item.Returned) {
-            network.tallies().undelivered.increment();
-        }
+        receiver.wasRemovedBefore(item);
     }
 }

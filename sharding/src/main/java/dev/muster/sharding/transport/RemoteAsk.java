@@ -26,18 +26,14 @@ public final class RemoteAsk implements ReplyTo {
         this.protocols = protocols;
     }
 
-    NodeId node() {
-        return back.node();
-    }
-
     @Override
     public long number() {
-        throw new AssertionError("the ask of " + back.node() + " in a stream to another node");
+        throw new AssertionError("the ask of " + back.receiver().node() + " in a stream to another node");
     }
 
     @Override
     public void isSentTo(NodeId node) {
-        throw new AssertionError("the ask of " + back.node() + " is sent on to " + node);
+        throw new AssertionError("the ask of " + back.receiver().node() + " is sent on to " + node);
     }
 
     @Override
@@ -47,7 +43,7 @@ public final class RemoteAsk implements ReplyTo {
 
     @Override
     public void notYet(Delivery asked, String text) {
-        if (back.leadsToWhoKnowsNotYet()) {
+        if (back.receiver().knowsNotYet()) {
             fail(Verdict.NOT_YET, text);
         } else {
             fail(Verdict.NOT_OWNER, text + "; nothing was done");
@@ -62,7 +58,7 @@ public final class RemoteAsk implements ReplyTo {
     @Override
     public void reply(Class<?> request, @Nullable Object value) {
         if (isAnswered.compareAndSet(false, true)) {
-            back.answer(number, Answer.reply(protocols, protocol, request, value, back::limit));
+            back.answer(number, Answer.reply(protocols, protocol, request, value, back.receiver()::limit));
         }
     }
 

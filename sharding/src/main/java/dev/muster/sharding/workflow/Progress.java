@@ -39,4 +39,9 @@ public record Progress(
         done = List.copyOf(done);
         early = List.copyOf(early);
     }
+
+    /** Whether nothing more will happen. */
+    public boolean isOver() {
+        return phase == Phase.DONE || phase == Phase.UNDONE;
+    }
 }

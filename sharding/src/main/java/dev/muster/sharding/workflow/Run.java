@@ -1,6 +1,8 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.Wire;
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,5 +32,12 @@ public record Run<P>(@Nullable P plan, @Nullable P changed, long startedMillis, 
     /** The same workflow later. */
     public Run<P> at(P latest, Progress next) {
         return new Run<>(plan, latest.equals(plan) ? null : latest, startedMillis, next);
+    }
+
+    /** By what a service knows the call of the present step: each attempt has the same, and nothing else has it. */
+    public String callKey(String type, String id) {
+        String text = String.join(
+                "|", type, id, Long.toString(startedMillis), progress.phase().name(), progress.step());
+        return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString();
     }
 }

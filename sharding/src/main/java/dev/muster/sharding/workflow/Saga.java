@@ -318,8 +318,13 @@ public final class Saga {
     /** It waits for the same as before, which comes again. */
     private void missing() {
         failures++;
-        trouble = "this release has no step [" + step + "]";
+        trouble = missing(step);
         isStuck = true;
+    }
+
+    /** What is wrong with a workflow at a step that the code does not have any more. */
+    public static String missing(String step) {
+        return "this release has no step [" + step + "]";
     }
 
     /** The first step behind the last known one that is done, and not done itself; null if there is none. */
