@@ -76,12 +76,9 @@ public final class AgendaActor extends AbstractPersistentActor {
     /** An entity could not come into memory, or failed there, so it has not done what may be due. */
     public record Failed(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    private enum Tick implements NoSerializationVerificationNeeded, DeadLetterSuppression {
-        INSTANCE
-    }
-
-    private enum WriteAll implements NoSerializationVerificationNeeded, DeadLetterSuppression {
-        INSTANCE
+    private enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        TICK,
+        WRITE_ALL
     }
 
     private AgendaActor(String typeName, int shard, Consumer<String> wake, Semaphore permits) {
@@ -147,8 +144,8 @@ public final class AgendaActor extends AbstractPersistentActor {
                     agenda.failed(failed.entityId());
                     wakeAll();
                 })
-                .match(Tick.class, tick -> wakeAll())
-                .match(WriteAll.class, write -> writeAll())
+                .matchEquals(Signal.TICK, tick -> wakeAll())
+                .matchEquals(Signal.WRITE_ALL, write -> writeAll())
                 .match(SaveSnapshotSuccess.class, this::saved)
                 .match(SaveSnapshotFailure.class, failed -> answerAll(failed.cause()))
                 .match(
@@ -198,7 +195,7 @@ public final class AgendaActor extends AbstractPersistentActor {
     private void next(Next next) {
         if (agenda.next(next.entityId(), next.wakeMillis())) {
             if (unwritten.isEmpty()) {
-                schedule(WRITE_PAUSE, WriteAll.INSTANCE);
+                schedule(WRITE_PAUSE, Signal.WRITE_ALL);
             }
             unwritten.add(new Entry(next.entityId(), next.wakeMillis()));
             unconfirmed.merge(next.entityId(), 1, Integer::sum);
@@ -256,7 +253,7 @@ public final class AgendaActor extends AbstractPersistentActor {
         long nextMillis = agenda.nextMillis();
         if (nextMillis != Agenda.NEVER) {
             long pause = Math.max(SHORTEST_PAUSE.toMillis(), nextMillis - System.currentTimeMillis());
-            timer = schedule(Duration.ofMillis(Math.min(pause, LONGEST_PAUSE.toMillis())), Tick.INSTANCE);
+            timer = schedule(Duration.ofMillis(Math.min(pause, LONGEST_PAUSE.toMillis())), Signal.TICK);
         }
     }
 

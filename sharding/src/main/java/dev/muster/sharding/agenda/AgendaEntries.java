@@ -4,7 +4,6 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.delivery.WireFields;
-import java.util.ArrayList;
 import java.util.List;
 
 /** An entry in the journal: when entities of a shard are to come into memory, in place of what was said before. */
@@ -30,11 +29,7 @@ public record AgendaEntries(String entityType, List<Entry> entries) implements E
 
     public static AgendaEntries read(FrameReader in) {
         String entityType = WireFields.name(in);
-        int count = in.count(MOST, LEAST_BYTES);
-        List<Entry> entries = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            entries.add(new Entry(WireFields.name(in), in.zigzag()));
-        }
+        List<Entry> entries = WireFields.list(in, MOST, LEAST_BYTES, at -> new Entry(WireFields.name(at), at.zigzag()));
         return new AgendaEntries(entityType, entries);
     }
 }

@@ -2,6 +2,7 @@ package dev.muster.sharding.asks;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.asks.PendingAsk.Terms;
+import dev.muster.sharding.codec.PerSystem;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.delivery.Answer;
@@ -16,8 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import org.apache.pekko.actor.AbstractExtensionId;
-import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -37,7 +36,7 @@ public final class Asks implements Extension {
     /** When so many are strung together, whoever asks sweeps. */
     private static final int LONGEST_STRING = 100_000;
 
-    private static final Id ID = new Id();
+    private static final PerSystem<Asks> ID = new PerSystem<>(Asks::new);
     private static final Duration SWEEP_PERIOD = Duration.ofMillis(20);
 
     /** How long an answered ask may be kept, with its reply. */
@@ -226,18 +225,6 @@ public final class Asks implements Extension {
     private static void expire(PendingAsk<?> ask, LongAdder tally) {
         if (ask.expire()) {
             tally.increment();
-        }
-    }
-
-    private static final class Id extends AbstractExtensionId<Asks> {
-        @Override
-        public Asks createExtension(ExtendedActorSystem system) {
-            return new Asks(system);
-        }
-
-        @Override
-        public Asks get(ActorSystem system) {
-            return super.get(system);
         }
     }
 }

@@ -134,43 +134,30 @@ public sealed interface Output {
 
     /** One method per kind of output, so a host that forgets one does not compile. */
     interface Handler {
-        /** Answer with a value. */
         void reply(Reply output);
 
-        /** Answer with a refusal. */
         void reject(Reject output);
 
-        /** Answer later. */
         void later(Later output);
 
-        /** Answer with a failure, and restart. */
         void fail(Fail output);
 
-        /** Write events. */
         void persist(Persist output);
 
-        /** Store a state. */
         void save(Save output);
 
-        /** Write only the answer. */
         void remember(Remember output);
 
-        /** Erase the entity. */
         void forget(Forget output);
 
-        /** Start a timer that fires once. */
         void schedule(Schedule output);
 
-        /** Start a timer that fires again and again. */
         void repeat(Repeat output);
 
-        /** Cancel a timer. */
         void cancel(Cancel output);
 
-        /** Bring a later request home. */
         void pipe(Pipe output);
 
-        /** Let a message go. */
         void send(Send output);
     }
 }

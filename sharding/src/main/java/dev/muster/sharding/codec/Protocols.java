@@ -4,16 +4,14 @@ import com.typesafe.config.Config;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.pekko.actor.AbstractExtensionId;
-import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 
 /** The protocols of the entity types of one actor system, by name, and how large a message may be. Thread safe. */
 public final class Protocols implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystem<Protocols> ID =
+            new PerSystem<>(system -> new Protocols(system.settings().config()));
     private static final String FRAME = "pekko.remote.artery.advanced.maximum-frame-size";
     private static final int FRAME_RESERVE_BYTES = 4096;
 
@@ -69,17 +67,5 @@ public final class Protocols implements Extension {
     /** Whether no node has a limit that a message exceeds. */
     public boolean fitsAnywhere(Cbor encoded) {
         return encoded.size() <= Math.min(MessageLimit.LEAST, largestWhole);
-    }
-
-    private static final class Id extends AbstractExtensionId<Protocols> {
-        @Override
-        public Protocols createExtension(ExtendedActorSystem system) {
-            return new Protocols(system.settings().config());
-        }
-
-        @Override
-        public Protocols get(ActorSystem system) {
-            return super.get(system);
-        }
     }
 }

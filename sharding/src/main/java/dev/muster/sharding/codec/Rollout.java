@@ -20,9 +20,6 @@ public final class Rollout {
 
     private record State(@Nullable Forms reader, boolean isUnderWay) {}
 
-    /** For a type that all members know in the same form. */
-    public Rollout() {}
-
     /** Whether members of both releases serve, or may come back. Then nothing is deleted that the other one needs. */
     public boolean isUnderWay() {
         return state.isUnderWay();

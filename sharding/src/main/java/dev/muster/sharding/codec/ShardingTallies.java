@@ -1,15 +1,12 @@
 package dev.muster.sharding.codec;
 
 import java.util.concurrent.atomic.LongAdder;
-import org.apache.pekko.actor.AbstractExtensionId;
-import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /** What one actor system has counted about its entities. */
 public final class ShardingTallies implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystem<ShardingTallies> ID = new PerSystem<>(system -> new ShardingTallies());
 
     /** Frames that could not be read. */
     public final LongAdder malformedFrames = new LongAdder();
@@ -58,23 +55,8 @@ public final class ShardingTallies implements Extension {
     /** Times that a stream waited for credit so long that it asked for it. */
     public final LongAdder creditProbes = new LongAdder();
 
-    /** For what belongs to no actor system. */
-    public ShardingTallies() {}
-
     /** The tallies of an actor system. */
     public static ShardingTallies of(ClassicActorSystemProvider system) {
         return ID.get(system);
-    }
-
-    private static final class Id extends AbstractExtensionId<ShardingTallies> {
-        @Override
-        public ShardingTallies createExtension(ExtendedActorSystem system) {
-            return new ShardingTallies();
-        }
-
-        @Override
-        public ShardingTallies get(ActorSystem system) {
-            return super.get(system);
-        }
     }
 }

@@ -17,9 +17,6 @@ public final class Upcasts {
     /** What makes an earlier form of a present event or state. */
     record Downcast(Class<?> earlier, Function<Object, Object> function) {}
 
-    /** For an entity that says nothing. */
-    public Upcasts() {}
-
     /** Declares what makes an earlier form of a present event or state, for members that read only that. */
     public void downcast(Class<?> present, Class<?> earlier, Function<Object, Object> downcast) {
         if (downcasts.putIfAbsent(present, new Downcast(earlier, downcast)) != null) {

@@ -9,6 +9,7 @@ import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.observation.TraceContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** Parts that several frames have. What reads throws {@link MalformedFrameException} when the bytes do not fit. */
 public final class WireFields {
@@ -31,12 +32,17 @@ public final class WireFields {
 
     /** The ids of entities. */
     public static List<String> names(FrameReader in) {
-        int count = in.count(MOST_NAMES, 1);
-        List<String> names = new ArrayList<>(count);
+        return list(in, MOST_NAMES, 1, WireFields::name);
+    }
+
+    /** A count, and so many elements, none of which takes less than {@code leastBytes}. */
+    public static <T> List<T> list(FrameReader in, int most, int leastBytes, Function<FrameReader, T> element) {
+        int count = in.count(most, leastBytes);
+        List<T> elements = new ArrayList<>(count);
         for (int index = 0; index < count; index++) {
-            names.add(name(in));
+            elements.add(element.apply(in));
         }
-        return names;
+        return elements;
     }
 
     /** A {@link TraceContext}. */

@@ -164,14 +164,14 @@ public final class Comparison {
     }
 
     private void value(Place place, TypeUse written, TypeUse read) {
-        if (Sequences.isBytes(written) && Sequences.isBytes(read)) {
+        if (written.isBytes() && read.isBytes()) {
             return;
         }
         if (writer.isPlain(written) && reader.isPlain(read)) {
             Plain.severity(written.name(), read.name()).ifPresent(severity -> changed(place, severity, written, read));
-        } else if (Sequences.isOne(written) && Sequences.isOne(read)) {
+        } else if (written.isSequence() && read.isSequence()) {
             value(place, written.arguments().get(0), read.arguments().get(0));
-        } else if (Sequences.isMap(written) && Sequences.isMap(read)) {
+        } else if (written.isMap() && read.isMap()) {
             value(place, written.arguments().get(0), read.arguments().get(0));
             value(place, written.arguments().get(1), read.arguments().get(1));
         } else if (compared.add(place.cure() + written + " " + read)) {

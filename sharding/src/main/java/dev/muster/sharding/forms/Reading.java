@@ -6,6 +6,7 @@ import java.math.BigInteger;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -48,7 +49,7 @@ public final class Reading {
     }
 
     private Optional<String> in(TypeUse type, JsonNode value) {
-        if (value.isNull() || Sequences.isBytes(type)) {
+        if (value.isNull() || type.isBytes()) {
             return Optional.empty();
         }
         if (reader.isPlain(type)) {
@@ -56,11 +57,10 @@ public final class Reading {
                     ? Optional.empty()
                     : Optional.of("the value " + value + " as " + type);
         }
-        if (Sequences.isOne(type) || Sequences.isMap(type)) {
+        if (type.isSequence() || type.isMap()) {
             TypeUse element = type.arguments().get(type.arguments().size() - 1);
             Stream<JsonNode> elements = StreamSupport.stream(value.spliterator(), false);
-            Optional<String> key =
-                    Sequences.isMap(type) ? inKeys(type.arguments().get(0), value) : Optional.empty();
+            Optional<String> key = type.isMap() ? inKeys(type.arguments().get(0), value) : Optional.empty();
             return key.or(() -> first(elements.toList(), part -> in(element, part)));
         }
         SortedSet<String> constants = reader.constants(type.name());
@@ -115,13 +115,9 @@ public final class Reading {
         return value.bitLength() < Plain.bits(primitive);
     }
 
-    private interface Look<T> {
-        Optional<String> in(T part);
-    }
-
-    private static <T> Optional<String> first(Iterable<T> parts, Look<T> look) {
+    private static <T> Optional<String> first(Iterable<T> parts, Function<T, Optional<String>> look) {
         for (T part : parts) {
-            Optional<String> found = look.in(part);
+            Optional<String> found = look.apply(part);
             if (found.isPresent()) {
                 return found;
             }

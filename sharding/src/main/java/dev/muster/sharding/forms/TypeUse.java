@@ -2,6 +2,7 @@ package dev.muster.sharding.forms;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A type as a line of a protocol names it, such as {@code Map<String, Item[]>}.
@@ -9,7 +10,9 @@ import java.util.List;
  * @param name the name without arguments; {@value #ARRAY} for an array, whose argument is the type of its elements
  */
 record TypeUse(String name, List<TypeUse> arguments) {
-    static final String ARRAY = "[]";
+    private static final String ARRAY = "[]";
+    private static final Set<String> SEQUENCES = Set.of("List", "Set", "SortedSet", "Collection", ARRAY);
+    private static final Set<String> MAPS = Set.of("Map", "SortedMap");
 
     TypeUse {
         arguments = List.copyOf(arguments);
@@ -51,6 +54,19 @@ record TypeUse(String name, List<TypeUse> arguments) {
             parts.add(last);
         }
         return parts;
+    }
+
+    /** Whether it is a list, a set or an array; an array of bytes is not, as it is stored as one value. */
+    boolean isSequence() {
+        return SEQUENCES.contains(name) && arguments.size() == 1 && !isBytes();
+    }
+
+    boolean isBytes() {
+        return isArray() && arguments.get(0).name().equals("byte");
+    }
+
+    boolean isMap() {
+        return MAPS.contains(name) && arguments.size() == 2;
     }
 
     boolean isArray() {

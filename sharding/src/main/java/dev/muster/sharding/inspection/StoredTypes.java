@@ -1,17 +1,16 @@
 package dev.muster.sharding.inspection;
 
+import dev.muster.sharding.codec.PerSystem;
 import dev.muster.sharding.entity.Hosting;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /** The {@link StoredType} of each entity type that an actor system hosts. Thread safe. */
 public final class StoredTypes implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystem<StoredTypes> ID = new PerSystem<>(system -> new StoredTypes());
 
     private final Map<String, StoredType> types = new ConcurrentHashMap<>();
 
@@ -30,12 +29,5 @@ public final class StoredTypes implements Extension {
     /** The type with a name, which must be hosted. */
     public StoredType named(String name) {
         return Objects.requireNonNull(types.get(name), name);
-    }
-
-    private static final class Id extends AbstractExtensionId<StoredTypes> {
-        @Override
-        public StoredTypes createExtension(ExtendedActorSystem system) {
-            return new StoredTypes();
-        }
     }
 }

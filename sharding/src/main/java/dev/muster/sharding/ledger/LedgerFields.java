@@ -3,7 +3,6 @@ package dev.muster.sharding.ledger;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.delivery.WireFields;
 import dev.muster.sharding.ledger.LedgerEntry.Forgotten;
 import dev.muster.sharding.ledger.LedgerEntry.ForgottenTo;
@@ -13,7 +12,6 @@ import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
 import dev.muster.sharding.ledger.LedgerEntry.Settled;
 import dev.muster.sharding.ledger.LedgerEntry.Unneeded;
-import java.util.ArrayList;
 import java.util.List;
 
 /** The stored form of a {@link LedgerPart}. That of one which has answers only is older than its entries, and members that do not know these can read it. */
@@ -46,14 +44,11 @@ public final class LedgerFields {
     }
 
     public static LedgerPart read(FrameReader in) {
-        long forgottenBeforeMillis = in.zigzag();
-        int count = in.count(MOST, LEAST_BYTES);
-        List<Answered> answers = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            RequestKey key = WireFields.key(in);
-            answers.add(new Answered(key, WireFields.name(in), in.zigzag(), WireFields.answer(in)));
-        }
-        return new LedgerPart(forgottenBeforeMillis, answers, List.of());
+        return new LedgerPart(in.zigzag(), WireFields.list(in, MOST, LEAST_BYTES, LedgerFields::answered), List.of());
+    }
+
+    private static Answered answered(FrameReader in) {
+        return new Answered(WireFields.key(in), WireFields.name(in), in.zigzag(), WireFields.answer(in));
     }
 
     /** Writes one that may have entries. */
@@ -65,11 +60,7 @@ public final class LedgerFields {
 
     public static LedgerPart readAll(FrameReader in) {
         LedgerPart answers = read(in);
-        int count = in.count(MOST, LEAST_ENTRY_BYTES);
-        List<LedgerEntry> entries = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            entries.add(entry(in));
-        }
+        List<LedgerEntry> entries = WireFields.list(in, MOST, LEAST_ENTRY_BYTES, LedgerFields::entry);
         return new LedgerPart(answers.forgottenBeforeMillis(), answers.answers(), entries);
     }
 

@@ -1,20 +1,18 @@
 package dev.muster.sharding.observation;
 
+import dev.muster.sharding.codec.PerSystem;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.pekko.actor.AbstractExtensionId;
-import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /** How long the latest asks of this node took. They are timed only while somebody wants to know, and for half a minute after that. Thread safe. */
 public final class AskLatencies implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystem<AskLatencies> ID = new PerSystem<>(system -> new AskLatencies(Observers.of(system)));
     private static final long WANTED_NANOS = Duration.ofSeconds(30).toNanos();
     private static final long RECENT_NANOS = Duration.ofSeconds(10).toNanos();
     private static final int KEPT = 1024;
@@ -97,18 +95,6 @@ public final class AskLatencies implements Extension {
                 }
             }
             return Arrays.copyOf(recent, found);
-        }
-    }
-
-    private static final class Id extends AbstractExtensionId<AskLatencies> {
-        @Override
-        public AskLatencies createExtension(ExtendedActorSystem system) {
-            return new AskLatencies(Observers.of(system));
-        }
-
-        @Override
-        public AskLatencies get(ActorSystem system) {
-            return super.get(system);
         }
     }
 }

@@ -1,15 +1,13 @@
 package dev.muster.sharding.observation;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.codec.PerSystem;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.pekko.actor.AbstractExtensionId;
-import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,7 +15,10 @@ import org.slf4j.Logger;
 /** Who watches the entities of one actor system. They may come and go at any time; without any, nothing is measured. Thread safe. */
 public final class Observers implements Extension {
     private static final Logger LOG = OneLineLogger.of(Observers.class);
-    private static final Id ID = new Id();
+    private static final PerSystem<Observers> ID = new PerSystem<>(system -> {
+        EntityMdc.hookIntoLogback();
+        return new Observers();
+    });
 
     private final Map<String, TypeObserver> types = new ConcurrentHashMap<>();
     private final List<Recorder> recorders = new CopyOnWriteArrayList<>();
@@ -97,19 +98,6 @@ public final class Observers implements Extension {
     void failed(RuntimeException e) {
         if (hasComplained.compareAndSet(false, true)) {
             LOG.warn("a metric or a span is lost; further losses are not logged", e);
-        }
-    }
-
-    private static final class Id extends AbstractExtensionId<Observers> {
-        @Override
-        public Observers createExtension(ExtendedActorSystem system) {
-            EntityMdc.hookIntoLogback();
-            return new Observers();
-        }
-
-        @Override
-        public Observers get(ActorSystem system) {
-            return super.get(system);
         }
     }
 }

@@ -27,8 +27,9 @@ public final class EvictionEntry<T extends Resident> {
         this.number = number;
     }
 
-    /** The resident that the entry is about. */
-    public T resident() {
-        return resident;
+    /** By the last use that is known; never 0 for another entry. */
+    int compareUse(EvictionEntry<?> other) {
+        long later = knownUseNanos - other.knownUseNanos;
+        return later == 0 ? Long.compare(number, other.number) : Long.signum(later);
     }
 }

@@ -157,7 +157,7 @@ public final class Passivation<T extends Resident> {
         busy.stream()
                 .distinct()
                 .filter(entry -> entry.isStaying && entry.resident.isSettled())
-                .sorted(isWeighed ? Passivation::compareWeight : Passivation::compareUse)
+                .sorted(isWeighed ? Passivation::compareWeight : EvictionEntry::compareUse)
                 .limit(Math.max(0, excess))
                 .toList()
                 .forEach(entry -> name(entry, named));
@@ -228,12 +228,7 @@ public final class Passivation<T extends Resident> {
 
     private static int compareWeight(EvictionEntry<?> one, EvictionEntry<?> other) {
         int more = Double.compare(one.weight, other.weight);
-        return more == 0 ? compareUse(one, other) : more;
-    }
-
-    private static int compareUse(EvictionEntry<?> one, EvictionEntry<?> other) {
-        long later = one.knownUseNanos - other.knownUseNanos;
-        return later == 0 ? Long.compare(one.number, other.number) : Long.signum(later);
+        return more == 0 ? one.compareUse(other) : more;
     }
 
     /** By last use. */
@@ -247,11 +242,6 @@ public final class Passivation<T extends Resident> {
         void place(EvictionEntry<T> entry, int position) {
             entry.positionByUse = position;
         }
-
-        @Override
-        int decide(EvictionEntry<T> one, EvictionEntry<T> other) {
-            return compareUse(one, other);
-        }
     }
 
     /** By weight; the bits of a number that is not negative are in its order. */
@@ -264,11 +254,6 @@ public final class Passivation<T extends Resident> {
         @Override
         void place(EvictionEntry<T> entry, int position) {
             entry.positionByWeight = position;
-        }
-
-        @Override
-        int decide(EvictionEntry<T> one, EvictionEntry<T> other) {
-            return compareUse(one, other);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Eviction entries ordered by a number each, the lowest first: a binary heap (Williams 1964) in which each entry knows its position, so that any of
  * them can be removed. The numbers are in an array of their own, so that finding a place touches few entries. Numbers are compared by difference:
- * they may be instants of a clock that wraps.
+ * they may be instants of a clock that wraps. Of entries with equal numbers, the one that was used first comes first.
  *
  * <p>Grows as needed and never shrinks.
  */
@@ -22,9 +22,6 @@ abstract class Ranking<T extends Resident> {
 
     /** Notes where an eviction entry is in this ranking. */
     abstract void place(EvictionEntry<T> entry, int position);
-
-    /** Compares two entries with equal numbers, as a comparator does. Never 0 for two different entries. */
-    abstract int decide(EvictionEntry<T> one, EvictionEntry<T> other);
 
     int size() {
         return entries.size();
@@ -101,7 +98,7 @@ abstract class Ranking<T extends Resident> {
 
     private boolean isBefore(EvictionEntry<T> entry, long key, int position) {
         long difference = key - keys[position];
-        return difference == 0 ? decide(entry, entries.get(position)) < 0 : difference < 0;
+        return difference == 0 ? entry.compareUse(entries.get(position)) < 0 : difference < 0;
     }
 
     private void put(int position, EvictionEntry<T> entry, long key) {

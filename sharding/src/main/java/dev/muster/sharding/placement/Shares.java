@@ -67,10 +67,6 @@ final class Shares {
         }
     }
 
-    int load(int host) {
-        return loads[host];
-    }
-
     /** Whether a host has less than its least share. */
     boolean isShort(int host) {
         return loads[host] < least(weights[host]);

@@ -1,6 +1,5 @@
 package dev.muster.sharding.routing;
 
-import dev.muster.membership.NodeId;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
@@ -18,8 +17,8 @@ import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberDowned;
+import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
-import org.apache.pekko.cluster.Member;
 
 /**
  * Hands on what other nodes say about shards, and what the cluster says about its members, to the parts of this node that it concerns. One per node,
@@ -87,8 +86,8 @@ final class ControlActor extends AbstractActorWithTimers {
                 .match(Quiet.class, quiet -> quiet.path().quiet(quiet.turn()))
                 .matchEquals(Timer.TICK, tick -> node.tick(System.nanoTime()))
                 .matchEquals(Timer.ASK_AGAIN, timer -> node.askAgain(System.nanoTime()))
-                .match(MemberDowned.class, event -> gone(event.member()))
-                .match(MemberRemoved.class, event -> gone(event.member()))
+                .match(MemberDowned.class, this::gone)
+                .match(MemberRemoved.class, this::gone)
                 .build();
     }
 
@@ -101,8 +100,7 @@ final class ControlActor extends AbstractActorWithTimers {
         });
     }
 
-    private void gone(Member member) {
-        NodeId id = ShardingNode.idOf(member.uniqueAddress());
-        node.gone(id);
+    private void gone(MemberEvent event) {
+        node.gone(ShardingNode.idOf(event.member().uniqueAddress()));
     }
 }

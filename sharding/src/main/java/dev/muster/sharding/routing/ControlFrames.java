@@ -11,7 +11,6 @@ import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.routing.ControlMessage.PrepareHandOff;
 import dev.muster.sharding.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.routing.ControlMessage.ShardReleased;
-import java.util.ArrayList;
 import java.util.List;
 
 /** What nodes tell each other about the owners of shards, as frames. */
@@ -84,11 +83,6 @@ final class ControlFrames {
     }
 
     private static List<Integer> shards(FrameReader in) {
-        int count = in.count(MOST_SHARDS, 1);
-        List<Integer> shards = new ArrayList<>(count);
-        for (int index = 0; index < count; index++) {
-            shards.add(WireFields.shard(in));
-        }
-        return shards;
+        return WireFields.list(in, MOST_SHARDS, 1, WireFields::shard);
     }
 }

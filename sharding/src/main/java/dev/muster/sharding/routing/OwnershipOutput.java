@@ -62,19 +62,14 @@ public sealed interface OwnershipOutput {
 
     /** One method per kind of output, so a handler that forgets one does not compile. */
     interface Handler {
-        /** Answer a question. */
         void located(Located output);
 
-        /** Tell a sender to hold. */
         void drain(Drain output);
 
-        /** Allow the stop. */
         void quiet(Quiet output);
 
-        /** Report that the hand-off is given up. */
         void reopen(Reopen output);
 
-        /** Tell a sender that it is over. */
         void released(Released output);
     }
 }

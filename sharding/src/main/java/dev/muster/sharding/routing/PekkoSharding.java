@@ -38,7 +38,13 @@ final class PekkoSharding {
         ConsistentHashAllocation allocation =
                 new ConsistentHashAllocation(system, settings, typeName, node.newHandOffs(typeName)::prepare);
         Supplier<ActorRef> region = () -> ClusterSharding.get(system)
-                .start(typeName, owners, pekko, new EntityExtractor(settings.shards()), allocation, Stop.INSTANCE);
+                .start(
+                        typeName,
+                        owners,
+                        pekko,
+                        new EntityExtractor(settings.shards()),
+                        allocation,
+                        ShardOwnerActor.Signal.STOP);
         return CoordinatorSingleton.startBefore(region, system, typeName, pekko, allocation);
     }
 

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -51,7 +52,7 @@ public final class Region implements AskTarget {
     private final LocalEntities entities;
     private final EntityExtractor extractor;
     private final List<ShardPath> paths;
-    private final HeldMessages held;
+    private final Semaphore held;
     private final HotKeysFeed hotKeys;
     private final CompletableFuture<ActorRef> actor = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, Home>>> asking = new AtomicReference<>();
@@ -73,7 +74,7 @@ public final class Region implements AskTarget {
                 node.system(), hosting, node.lease(), node.self().address());
         this.extractor = new EntityExtractor(settings.shards());
         this.hotKeys = new HotKeysFeed(settings.shards());
-        this.held = new HeldMessages(hosting.settings().heldMessages());
+        this.held = new Semaphore(hosting.settings().heldMessages());
         this.paths = IntStream.range(0, settings.shards())
                 .mapToObj(shard -> new ShardPath(this, new ShardId(shard)))
                 .toList();
@@ -149,7 +150,7 @@ public final class Region implements AskTarget {
 
     /** How many messages wait here for an owner. */
     public int heldMessages() {
-        return held.present();
+        return hosting.settings().heldMessages() - held.availablePermits();
     }
 
     /** A message goes to an entity of this node. */
@@ -162,14 +163,14 @@ public final class Region implements AskTarget {
         return told;
     }
 
-    /** How many messages wait for an owner. */
-    HeldMessages held() {
+    /** Has a permit for each further message that may wait for an owner. */
+    Semaphore held() {
         return held;
     }
 
     /** Time has passed: asks again for the owners that messages wait for. */
     void askAgain(long nowNanos) {
-        if (held.present() > 0) {
+        if (heldMessages() > 0) {
             paths.forEach(path -> path.tick(nowNanos));
         }
     }

@@ -41,16 +41,12 @@ public sealed interface RouteOutput {
 
     /** One method per kind of output, so a handler that forgets one does not compile. */
     interface Handler {
-        /** Ask who owns the shard. */
         void ask(Ask output);
 
-        /** Deliver what is held, then let senders through. */
         void open(Open output);
 
-        /** Hold, then await a grace period. */
         void shut(Shut output);
 
-        /** Say that nothing more comes. */
         void flushed(Flushed output);
     }
 }

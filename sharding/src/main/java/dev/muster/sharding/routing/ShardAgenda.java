@@ -36,12 +36,9 @@ final class ShardAgenda {
 
     private @Nullable ActorRef actor;
 
-    private enum Look implements NoSerializationVerificationNeeded, DeadLetterSuppression {
-        INSTANCE
-    }
-
-    private enum Ended implements NoSerializationVerificationNeeded, DeadLetterSuppression {
-        INSTANCE
+    private enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        LOOK,
+        ENDED
     }
 
     ShardAgenda(ActorContext context, TimerScheduler timers, String typeName, int shard, ShardHost host) {
@@ -55,7 +52,7 @@ final class ShardAgenda {
     /** The shard has come to this node. */
     void begin() {
         long pause = ThreadLocalRandom.current().nextLong(LEAST_PAUSE.toMillis(), MOST_PAUSE.toMillis());
-        timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, Duration.ofMillis(pause));
+        timers.startSingleTimer(Signal.LOOK, Signal.LOOK, Duration.ofMillis(pause));
     }
 
     /** Takes a message that concerns the agenda; false if it is none. */
@@ -69,17 +66,17 @@ final class ShardAgenda {
             if (actor != null) { // else the agenda has it come once more, if it is there at all
                 actor.tell(message, context.self());
             }
-        } else if (message == Look.INSTANCE) {
+        } else if (message == Signal.LOOK) {
             look();
         } else if (message instanceof LoadSnapshotResult result) {
             if (result.snapshot().isDefined()) {
                 opened();
             }
         } else if (message instanceof LoadSnapshotFailed) {
-            timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, LONG_PAUSE);
-        } else if (message == Ended.INSTANCE) {
+            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, LONG_PAUSE);
+        } else if (message == Signal.ENDED) {
             actor = null;
-            timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, LONG_PAUSE);
+            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, LONG_PAUSE);
             List.copyOf(open)
                     .forEach(enter -> answer(enter, new IllegalStateException("its way to the journal ended")));
         } else {
@@ -103,7 +100,7 @@ final class ShardAgenda {
     private ActorRef opened() {
         if (actor == null) {
             actor = context.actorOf(AgendaActor.props(typeName, shard, host::wake, host.wakes()));
-            context.watchWith(actor, Ended.INSTANCE);
+            context.watchWith(actor, Signal.ENDED);
         }
         return actor;
     }

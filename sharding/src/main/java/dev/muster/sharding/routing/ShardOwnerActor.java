@@ -73,21 +73,14 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         INSTANCE
     }
 
-    private enum RememberedEntitiesEnded implements NoSerializationVerificationNeeded {
-        INSTANCE
-    }
-
-    private enum OpenRememberedEntities implements NoSerializationVerificationNeeded {
-        INSTANCE
-    }
-
-    /** Somebody who has sent to the shard does not say that nothing more comes. */
-    private enum Late implements NoSerializationVerificationNeeded {
-        INSTANCE
-    }
-
-    private enum Tick implements NoSerializationVerificationNeeded {
-        INSTANCE
+    enum Signal implements NoSerializationVerificationNeeded {
+        /** From Pekko's shard: it is to stop, because the shard leaves this node. */
+        STOP,
+        /** Somebody who has sent to the shard does not say that nothing more comes. */
+        LATE,
+        TICK,
+        REMEMBERED_ENTITIES_ENDED,
+        OPEN_REMEMBERED_ENTITIES
     }
 
     private ShardOwnerActor(Region region) {
@@ -132,7 +125,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private void openRememberedEntities() {
         ActorRef opened = getContext()
                 .actorOf(RememberedEntitiesActor.props(typeName, path.shard().number()));
-        getContext().watchWith(opened, RememberedEntitiesEnded.INSTANCE);
+        getContext().watchWith(opened, Signal.REMEMBERED_ENTITIES_ENDED);
         rememberedEntities = opened;
     }
 
@@ -142,7 +135,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         host.activations().forEach(RememberedEntitiesActor::refuse);
         getTimers()
                 .startSingleTimer(
-                        OpenRememberedEntities.INSTANCE, OpenRememberedEntities.INSTANCE, REMEMBERED_ENTITIES_PAUSE);
+                        Signal.OPEN_REMEMBERED_ENTITIES, Signal.OPEN_REMEMBERED_ENTITIES, REMEMBERED_ENTITIES_PAUSE);
     }
 
     /** Has the list changed for an entity that waits for it. */
@@ -184,8 +177,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(
                         RememberedEntitiesActor.Known.class,
                         known -> known.entityIds().forEach(host::come))
-                .match(RememberedEntitiesEnded.class, ended -> rememberedEntitiesEnded())
-                .match(OpenRememberedEntities.class, open -> openRememberedEntities())
+                .matchEquals(Signal.REMEMBERED_ENTITIES_ENDED, ended -> rememberedEntitiesEnded())
+                .matchEquals(Signal.OPEN_REMEMBERED_ENTITIES, open -> openRememberedEntities())
                 .match(LocateShard.class, question -> carryOut(ownership.asked(question.from(), question.attempt())))
                 .match(Leased.class, leased -> carryOut(ownership.leased()))
                 .match(Prepare.class, this::prepare)
@@ -195,11 +188,11 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                         flushed -> carryOut(ownership.flushed(
                                 flushed.from(), flushed.stream(), flushed.round(), System.nanoTime())))
                 .match(Gone.class, gone -> carryOut(ownership.gone(gone.node(), System.nanoTime())))
-                .match(Tick.class, tick -> carryOut(ownership.tick(System.nanoTime())))
+                .matchEquals(Signal.TICK, tick -> carryOut(ownership.tick(System.nanoTime())))
                 .match(Begin.class, begin -> {})
-                .match(Stop.class, stop -> stopAtRest())
+                .matchEquals(Signal.STOP, stop -> stopAtRest())
                 .match(HandOffPrepared.class, atRest -> stop())
-                .matchEquals(Late.INSTANCE, late -> stop())
+                .matchEquals(Signal.LATE, late -> stop())
                 .match(Alone.class, alone -> host.leave())
                 .match(ShardHost.Empty.class, empty -> getContext().stop(getSelf()))
                 .matchAny(message -> {
@@ -213,12 +206,12 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     /** Pekko takes the shard away. It is at rest already if it moves for the balance, but not if this node leaves. */
     private void stopAtRest() {
         withdraw();
-        getTimers().startSingleTimer(Late.INSTANCE, Late.INSTANCE, ShardingNode.HAND_OFF_PATIENCE);
+        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, ShardingNode.HAND_OFF_PATIENCE);
         prepareToLeave(new PrepareToLeave(getSelf()));
     }
 
     private void stop() {
-        getTimers().cancel(Late.INSTANCE);
+        getTimers().cancel(Signal.LATE);
         preparing.removeIf(known -> known.starter().equals(getSelf()));
         withdraw();
         ownership.stops();
@@ -228,14 +221,14 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private void prepareToLeave(PrepareToLeave leaving) {
         ownership.leaves();
         prepare(new Prepare(node.self(), 0, leaving.starter()));
-        getTimers().cancel(Tick.INSTANCE); // nothing is given up any more
+        getTimers().cancel(Signal.TICK); // nothing is given up any more
     }
 
     private void prepare(Prepare prepare) {
         preparing.removeIf(known -> known.starter().equals(prepare.starter()));
         preparing.add(prepare);
         path.handsOff(true);
-        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, TICK);
+        getTimers().startTimerWithFixedDelay(Signal.TICK, Signal.TICK, TICK);
         carryOut(ownership.handOff(prepare.by(), node.members(), System.nanoTime()));
     }
 
@@ -261,7 +254,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private void withdraw() {
-        getTimers().cancel(Tick.INSTANCE);
+        getTimers().cancel(Signal.TICK);
         List<Integer> shards = List.of(path.shard().number());
         preparing.forEach(
                 known -> known.starter().tell(new HandOffWithdrawn(typeName, shards, known.round()), getSelf()));

@@ -359,7 +359,7 @@ final class ShardPath implements RouteOutput.Handler {
             if (target != holding) {
                 return target.deliver(delivery);
             }
-            if (!region.held().admit()) {
+            if (!region.held().tryAcquire()) {
                 return "the owner of shard " + shard + " is not known, and too many messages wait for owners already";
             }
             if (held.isEmpty()) {

@@ -12,9 +12,6 @@ public final class Rebuilds {
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private @Nullable Runnable atWork;
 
-    /** For a node whose entities all have what they need. */
-    public Rebuilds() {}
-
     /** Whether {@code rebuild} may begin; otherwise it is run when it may, and has to ask again. */
     public synchronized boolean begin(Runnable rebuild) {
         if (atWork == null) {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.codec.PerSystem;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.ShardingTallies;
 import java.time.Duration;
@@ -12,7 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -31,7 +31,7 @@ public final class Network implements Extension {
     /** Where streams are worked off, and what nodes tell each other about shards: applications block the threads of their own dispatcher. */
     public static final String DISPATCHER = "pekko.actor.internal-dispatcher";
 
-    private static final Id ID = new Id();
+    private static final PerSystem<Network> ID = new PerSystem<>(Network::new);
     private static final Duration TICK = Duration.ofMillis(250);
 
     private final ExtendedActorSystem system;
@@ -167,17 +167,5 @@ public final class Network implements Extension {
     private void tick() {
         long now = System.nanoTime();
         streams.values().forEach(known -> known.tick(now));
-    }
-
-    private static final class Id extends AbstractExtensionId<Network> {
-        @Override
-        public Network createExtension(ExtendedActorSystem system) {
-            return new Network(system);
-        }
-
-        @Override
-        public Network get(ActorSystem system) {
-            return super.get(system);
-        }
     }
 }

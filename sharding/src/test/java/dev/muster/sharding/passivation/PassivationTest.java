@@ -68,7 +68,7 @@ class PassivationTest {
 
     @Test
     void who_was_idle_for_long_is_named_once() {
-        Guest early = present("early").resident();
+        Guest early = present("early").resident;
         now += 400;
         present("late");
         now = START + IDLE - 1;
@@ -83,7 +83,7 @@ class PassivationTest {
 
     @Test
     void a_request_that_passed_by_keeps_its_entity() {
-        Guest fed = present("fed").resident();
+        Guest fed = present("fed").resident;
         fed.use(START + 900);
 
         assertThat(passivation.sweep(START + IDLE)).isEmpty();
@@ -125,8 +125,8 @@ class PassivationTest {
 
     @Test
     void the_least_recently_used_makes_room() {
-        Guest first = present("first").resident();
-        Guest second = present("second").resident();
+        Guest first = present("first").resident;
+        Guest second = present("second").resident;
         present("third");
         first.use(++now);
         present("fourth");
@@ -139,10 +139,10 @@ class PassivationTest {
     @EnumSource(EvictionOrder.class)
     void who_is_coming_or_leaving_is_not_named(EvictionOrder order) {
         passivation = with(1, order);
-        Guest coming = present("coming").resident();
+        Guest coming = present("coming").resident;
         coming.isSettled = false;
-        Guest other = present("other").resident();
-        present("last").resident().isSettled = false;
+        Guest other = present("other").resident;
+        present("last").resident.isSettled = false;
 
         assertThat(passivation.relieve(now)).containsExactly(other);
         assertThat(passivation.sweep(now + IDLE)).isEmpty();
@@ -157,14 +157,14 @@ class PassivationTest {
         EvictionEntry<Guest> idle = present("idle");
         now = START + IDLE;
         assertThat(passivation.sweep(now)).hasSize(3);
-        piping.resident().isSettled = false;
-        used.resident().use(now);
+        piping.resident.isSettled = false;
+        used.resident.use(now);
 
         assertThat(passivation.takesBack(piping, now)).isTrue();
         assertThat(passivation.takesBack(used, now)).isTrue();
         assertThat(passivation.takesBack(idle, now)).isFalse();
         assertThat(passivation.staying()).isEqualTo(2);
-        assertThat(passivation.sweep(now + IDLE)).containsExactly(used.resident());
+        assertThat(passivation.sweep(now + IDLE)).containsExactly(used.resident);
     }
 
     @Test
@@ -173,8 +173,8 @@ class PassivationTest {
         EvictionEntry<Guest> first = present("first");
         now++;
         present("second");
-        assertThat(passivation.relieve(now)).containsExactly(first.resident());
-        first.resident().use(++now);
+        assertThat(passivation.relieve(now)).containsExactly(first.resident);
+        first.resident.use(++now);
 
         assertThat(passivation.takesBack(first, now)).isFalse();
     }
@@ -195,7 +195,7 @@ class PassivationTest {
         passivation = with(10_000_000, EvictionOrder.LEAST_RECENTLY_USED);
         List<Guest> crowd = new ArrayList<>();
         for (int i = 0; i < 2 * Passivation.LOOKS_PER_SWEEP + 10; i++) {
-            crowd.add(present("guest " + i).resident());
+            crowd.add(present("guest " + i).resident);
         }
 
         assertThat(passivation.sweep(START + IDLE)).isEqualTo(crowd.subList(0, Passivation.LOOKS_PER_SWEEP));
@@ -210,7 +210,7 @@ class PassivationTest {
         passivation = with(200, order);
         List<Guest> crowd = new ArrayList<>();
         for (int i = 0; i <= 200; i++) {
-            crowd.add(present("guest " + i).resident());
+            crowd.add(present("guest " + i).resident);
         }
         crowd.forEach(guest -> guest.use(++now));
         crowd.get(0).use(++now);
@@ -223,13 +223,13 @@ class PassivationTest {
     @Test
     void the_least_frequently_used_makes_room() {
         passivation = with(3, EvictionOrder.LEAST_FREQUENTLY_USED);
-        Guest often = present("often").resident();
-        Guest twice = present("twice").resident();
+        Guest often = present("often").resident;
+        Guest twice = present("twice").resident;
         for (int i = 0; i < 5; i++) {
             often.use(++now);
         }
         twice.use(++now);
-        Guest once = present("once").resident();
+        Guest once = present("once").resident;
         present("new");
 
         assertThat(passivation.relieve(++now)).containsExactly(once);
@@ -240,14 +240,14 @@ class PassivationTest {
     @Test
     void what_was_used_often_long_ago_goes_before_what_is_used_now() {
         passivation = with(1, EvictionOrder.LEAST_FREQUENTLY_USED);
-        Guest star = present("star").resident();
+        Guest star = present("star").resident;
         for (int i = 0; i < 7; i++) {
             star.use(now);
         }
         passivation.sweep(now);
 
         now += 2 * HALF_LIFE;
-        Guest riser = present("riser").resident();
+        Guest riser = present("riser").resident;
         assertThat(passivation.relieve(now)).as("8 uses count as 2").containsExactly(riser);
 
         now += HALF_LIFE;
@@ -263,16 +263,16 @@ class PassivationTest {
         passivation = new Passivation<>(
                 new PassivationLimits(Long.MAX_VALUE, 2, EvictionOrder.LEAST_FREQUENTLY_USED, HALF_LIFE), now);
         EvictionEntry<Guest> old = present("old");
-        old.resident().uses += 1000;
+        old.resident.uses += 1000;
         passivation.sweep(now);
         for (int i = 0; i < 5000; i++) {
             now += HALF_LIFE;
             passivation.sweep(now);
         }
         present("new");
-        present("newest").resident().use(now);
+        present("newest").resident.use(now);
 
-        assertThat(passivation.relieve(now)).containsExactly(old.resident());
+        assertThat(passivation.relieve(now)).containsExactly(old.resident);
     }
 
     @Test
@@ -284,7 +284,7 @@ class PassivationTest {
         for (int i = 0; i < 5; i++) {
             worn.use(++now);
         }
-        Guest other = present("other").resident();
+        Guest other = present("other").resident;
 
         assertThat(worn.uses).isEqualTo(4);
         assertThat(passivation.relieve(++now)).containsExactly(other);
@@ -314,14 +314,14 @@ class PassivationTest {
             if (present.containsKey(name) && random.nextInt(20) == 0) {
                 machine.left(present.remove(name));
             } else if (present.containsKey(name)) {
-                present.get(name).resident().use(step);
+                present.get(name).resident.use(step);
             } else {
                 Guest guest = new Guest(name);
                 guest.use(step);
                 List<Guest> expected = present.size() < capacity
                         ? List.of()
                         : present.values().stream()
-                                .map(EvictionEntry::resident)
+                                .map(each -> each.resident)
                                 .sorted(reference)
                                 .limit(1)
                                 .toList();

@@ -43,11 +43,6 @@ class RankingTest {
         void place(EvictionEntry<Nobody> entry, int position) {
             entry.positionByUse = position;
         }
-
-        @Override
-        int decide(EvictionEntry<Nobody> one, EvictionEntry<Nobody> other) {
-            return Long.compare(one.number, other.number);
-        }
     }
 
     @Test
