@@ -17,22 +17,28 @@ import java.util.TreeSet;
 
 /**
  * This node as one that grants leases. It answers renewals, and grants no lease to a member that somebody is about to
- * down, if it agrees with that claim. Not thread safe.
+ * down, if it agrees with that claim. A claim ends when its author takes it back or has been removed, and never by time, so that whoever
+ * downs a member can rely on it. Not thread safe.
  */
 final class LeaseGrantor {
     private final NodeId self;
     private final Deaths deaths;
-    private final Grants grants;
+    private final long lengthNanos;
     private final Electorate electorate;
     private final SortedSet<NodeId> abandoned = new TreeSet<>();
+    private final SortedMap<NodeId, Long> grantedNanos = new TreeMap<>();
+    private final SortedMap<NodeId, Claims> claimsBy = new TreeMap<>();
     private long changedNanos;
+
+    /** The newest renewal of a node, and what of its claims this node goes along with. */
+    private record Claims(Message.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {}
 
     /** A lease has certainly ended {@code lengthNanos} after its grant, even where clocks differ in speed. */
     LeaseGrantor(NodeId self, Deaths deaths, Electorate electorate, long lengthNanos, long nowNanos) {
         this.electorate = electorate;
         this.self = self;
         this.deaths = deaths;
-        this.grants = new Grants(lengthNanos);
+        this.lengthNanos = lengthNanos;
         this.changedNanos = nowNanos;
     }
 
@@ -59,12 +65,7 @@ final class LeaseGrantor {
 
     /** How long after its grant a lease has certainly ended. */
     long lengthNanos() {
-        return grants.lengthNanos;
-    }
-
-    /** Whether this node has agreed to grant {@code node} nothing. */
-    boolean isBarred(NodeId node) {
-        return grants.isBarred(node);
+        return lengthNanos;
     }
 
     /** Whether {@code node} exits and was not reached: Pekko removes it without asking, so it must not act much longer. */
@@ -72,13 +73,12 @@ final class LeaseGrantor {
         return abandoned.contains(node);
     }
 
-    // ---- renewals
-
     /**
      * Answers a renewal of {@code from}, unless it is an old one. The members in {@code out} are about to be downed.
      */
     void renewed(long nowNanos, NodeId from, Message.Renew renewal, Collection<NodeId> out, List<Output> outputs) {
-        if (grants.isNews(from, renewal.number())) {
+        Claims known = claimsBy.get(from);
+        if (known == null || renewal.number() > known.renewal().number()) {
             deaths.heard(from);
             answer(nowNanos, from, renewal, out, outputs);
         }
@@ -86,17 +86,17 @@ final class LeaseGrantor {
 
     /** The death of {@code node} is now known here, so whoever claims it gets a second answer. */
     void died(long nowNanos, NodeId node, Collection<NodeId> out, List<Output> outputs) {
-        grants.claimsOfDeath(node).forEach((from, renewal) -> answer(nowNanos, from, renewal, out, outputs));
+        claimsOfDeath(node).forEach((from, renewal) -> answer(nowNanos, from, renewal, out, outputs));
     }
 
     /** A member that is about to be downed may take back claims, but makes no new ones. */
     private void answer(
             long nowNanos, NodeId from, Message.Renew renewal, Collection<NodeId> out, List<Output> outputs) {
-        boolean isBarred = grants.isBarred(from) || out.contains(from) || abandoned.contains(from);
+        boolean isBarred = isBarred(from) || out.contains(from) || abandoned.contains(from);
         SortedMap<NodeId, Claim.Kind> agreed = new TreeMap<>();
         List<RemainingLease> remainingLeases = new ArrayList<>();
         for (Claim claim : renewal.claims()) {
-            Claim.Kind known = grants.claimsOf(from).get(claim.node());
+            Claim.Kind known = claimsOf(from).get(claim.node());
             if (isBarred && known != null) {
                 agreed.put(claim.node(), known);
             } else if (!isBarred && !claim.node().equals(self) && isAgreed(nowNanos, claim, outputs)) {
@@ -107,14 +107,14 @@ final class LeaseGrantor {
         if (!isBarred && electorate.isKept()) {
             SortedSet<NodeId> claimed = new TreeSet<>();
             renewal.claims().forEach(claim -> claimed.add(claim.node()));
-            grants.cleared().stream()
+            cleared().stream()
                     .filter(node -> !claimed.contains(node))
                     .limit(Message.MOST_NODES - remainingLeases.size())
                     .forEach(node -> remainingLeases.add(new RemainingLease(node, 0)));
         }
-        grants.claimed(from, renewal, agreed);
+        claimsBy.put(from, new Claims(renewal, agreed));
         if (!isBarred) {
-            grants.grant(nowNanos, from);
+            grantedNanos.put(from, nowNanos);
         }
         Message.Grant grant = isBarred ? Message.Grant.REFUSED : Message.Grant.GRANTED;
         outputs.add(new Output.Send(
@@ -142,118 +142,63 @@ final class LeaseGrantor {
         return isEnded ? 0 : leftNanos(nowNanos, claim.node());
     }
 
-    /** For how long {@code node} may still act on a lease that this node granted. */
+    /**
+     * For how long {@code node} may still act on a lease that this node granted. A change of the voters counts as a grant to all, as
+     * former voters may have granted leases just before it.
+     */
     long leftNanos(long nowNanos, NodeId node) {
-        return deaths.isDead(node) ? 0 : grants.leftNanos(nowNanos, node, changedNanos);
+        long granted = grantedNanos.getOrDefault(node, changedNanos);
+        long last = granted - changedNanos > 0 ? granted : changedNanos;
+        return deaths.isDead(node) ? 0 : Math.max(0, last + lengthNanos - nowNanos);
     }
-
-    // ---- claims
 
     /** This node itself claims these. */
     void claims(Message.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {
-        grants.claimed(self, renewal, kinds);
+        claimsBy.put(self, new Claims(renewal, new TreeMap<>(kinds)));
+    }
+
+    /** What this node goes along with of what {@code by} claims. */
+    private SortedMap<NodeId, Claim.Kind> claimsOf(NodeId by) {
+        Claims known = claimsBy.get(by);
+        return known == null ? Collections.emptySortedMap() : known.kinds();
+    }
+
+    /** The newest renewals that claim {@code node} to be dead, by sender. */
+    private SortedMap<NodeId, Message.Renew> claimsOfDeath(NodeId node) {
+        SortedMap<NodeId, Message.Renew> renewals = new TreeMap<>();
+        claimsBy.forEach((by, claims) -> {
+            if (claims.renewal().claims().contains(new Claim(node, Claim.Kind.DEAD))) {
+                renewals.put(by, claims.renewal());
+            }
+        });
+        return renewals;
+    }
+
+    /** Whether this node has agreed to grant {@code node} nothing. */
+    boolean isBarred(NodeId node) {
+        return claimsBy.values().stream().anyMatch(claims -> claims.kinds().containsKey(node));
     }
 
     /** Members that, as somebody says, can act no more and are downed as soon as a quorum knows. */
     SortedSet<NodeId> cleared() {
-        return grants.cleared();
+        return clearedByOthersThan(List.of());
     }
 
     /** The same, as far as somebody other than {@code authors} says so. */
     SortedSet<NodeId> clearedByOthersThan(Collection<NodeId> authors) {
-        return grants.clearedByOthersThan(authors);
+        SortedSet<NodeId> cleared = new TreeSet<>();
+        claimsBy.forEach((by, claims) -> claims.kinds().forEach((node, kind) -> {
+            if (kind == Claim.Kind.CLEARED && !authors.contains(by)) {
+                cleared.add(node);
+            }
+        }));
+        return cleared;
     }
 
     /** Forgets whoever is a member no more. */
     void retain(Collection<NodeId> members) {
-        grants.retain(members);
+        grantedNanos.keySet().retainAll(members);
+        claimsBy.keySet().retainAll(members);
         abandoned.retainAll(members);
-    }
-
-    /**
-     * When this node last granted a lease to each member, and to which members it grants none, because somebody claims
-     * them. A claim ends when its author takes it back or has been removed, and never by time, so that whoever downs a
-     * member can rely on it. Not thread safe.
-     */
-    static final class Grants {
-        private final long lengthNanos;
-        private final SortedMap<NodeId, Long> grantedNanos = new TreeMap<>();
-        private final SortedMap<NodeId, Claims> claimsBy = new TreeMap<>();
-
-        /** The newest renewal of a node, and what of its claims this node goes along with. */
-        private record Claims(Message.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {}
-
-        /** A lease has certainly ended {@code lengthNanos} after its grant, even where clocks differ in speed. */
-        Grants(long lengthNanos) {
-            this.lengthNanos = lengthNanos;
-        }
-
-        /** Whether a renewal of that number is newer than what was heard of its sender. */
-        boolean isNews(NodeId by, long number) {
-            Claims known = claimsBy.get(by);
-            return known == null || number > known.renewal().number();
-        }
-
-        /** From now on {@code by} claims this and nothing else, as far as this node goes along with it. */
-        void claimed(NodeId by, Message.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {
-            claimsBy.put(by, new Claims(renewal, new TreeMap<>(kinds)));
-        }
-
-        /** What this node goes along with of what {@code by} claims. */
-        SortedMap<NodeId, Claim.Kind> claimsOf(NodeId by) {
-            Claims known = claimsBy.get(by);
-            return known == null ? Collections.emptySortedMap() : known.kinds();
-        }
-
-        /** The newest renewals that claim {@code node} to be dead, by sender. */
-        SortedMap<NodeId, Message.Renew> claimsOfDeath(NodeId node) {
-            SortedMap<NodeId, Message.Renew> renewals = new TreeMap<>();
-            claimsBy.forEach((by, claims) -> {
-                if (claims.renewal().claims().contains(new Claim(node, Claim.Kind.DEAD))) {
-                    renewals.put(by, claims.renewal());
-                }
-            });
-            return renewals;
-        }
-
-        boolean isBarred(NodeId node) {
-            return claimsBy.values().stream().anyMatch(claims -> claims.kinds().containsKey(node));
-        }
-
-        /** Members that, as somebody says, can act no more and are downed as soon as a quorum knows. */
-        SortedSet<NodeId> cleared() {
-            return clearedByOthersThan(List.of());
-        }
-
-        /** The same, as far as somebody other than {@code authors} says so. */
-        SortedSet<NodeId> clearedByOthersThan(Collection<NodeId> authors) {
-            SortedSet<NodeId> cleared = new TreeSet<>();
-            claimsBy.forEach((by, claims) -> claims.kinds().forEach((node, kind) -> {
-                if (kind == Claim.Kind.CLEARED && !authors.contains(by)) {
-                    cleared.add(node);
-                }
-            }));
-            return cleared;
-        }
-
-        void grant(long nowNanos, NodeId to) {
-            grantedNanos.put(to, nowNanos);
-        }
-
-        /**
-         * For how long {@code node} may still hold a lease that this node granted. A change of the voters counts as a
-         * grant to all, as former voters may have granted leases just before it.
-         */
-        long leftNanos(long nowNanos, NodeId node, long changedNanos) {
-            long granted = grantedNanos.getOrDefault(node, changedNanos);
-            long last = granted - changedNanos > 0 ? granted : changedNanos;
-            return Math.max(0, last + lengthNanos - nowNanos);
-        }
-
-        /** Forgets whoever is a member no more. */
-        void retain(Collection<NodeId> members) {
-            grantedNanos.keySet().retainAll(members);
-            claimsBy.keySet().retainAll(members);
-        }
     }
 }
