@@ -71,10 +71,10 @@ class ShapeTest {
                         "dev.muster.membership.swim.Swim",
                         "dev.muster.membership.swim.Suspicions",
                         "dev.muster.membership.downing.KeepMajority",
-                        "dev.muster.sharding.entity.Ranking",
+                        "dev.muster.sharding.passivation.Ranking",
                         "dev.muster.crdt.AWSet",
                         "dev.muster.faults.FaultPlan")
-                .doesNotContain("dev.muster.sharding.entity.JournalActor");
+                .doesNotContain("dev.muster.sharding.storage.JournalActor");
     }
 
     @Test
@@ -92,6 +92,11 @@ class ShapeTest {
         "membership, phi",
         "membership, lease",
         "sharding, entity",
+        "sharding, behavior",
+        "sharding, storage",
+        "sharding, passivation",
+        "sharding, asks",
+        "sharding, delivery",
         "sharding, routing",
         "sharding, transport",
         "sharding, codec",
