@@ -96,6 +96,11 @@ public final class EntityKit<E extends Entity<E>> {
         host.restartFromState(state);
     }
 
+    /** The name under which its events are stored: its type and its id, as in {@code Order|17}. */
+    public String persistenceId() {
+        return host.persistenceId();
+    }
+
     /** The virtual time, which is what {@link Entity#now} says. */
     public Instant now() {
         return host.now();

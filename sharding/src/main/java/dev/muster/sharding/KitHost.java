@@ -1,12 +1,10 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.LateReplies;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PutOff;
 import dev.muster.sharding.behavior.References;
-import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.RoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
@@ -16,7 +14,6 @@ import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.ledger.Retention;
-import dev.muster.sharding.observation.TraceContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts one entity for an {@link EntityKit}, as a node does for a cluster. Not thread safe. */
-final class KitHost<E extends Entity<E>> {
+final class KitHost<E extends Entity<E>> implements References {
     private final Supplier<E> factory;
     private final String id;
     private final EntitySettings settings;
@@ -62,7 +59,7 @@ final class KitHost<E extends Entity<E>> {
                 first.getClass(), first.behavior().handled(), first.behavior().upcasts());
         this.store = new KitStore(protocol);
         this.keeper = new LedgerKeeper(protocol, Retention.DEFAULT, 1);
-        this.relay = new KitRelay(protocol, time, new Relayed(), sent::add);
+        this.relay = new KitRelay(protocol, time, keeper, this);
         this.behavior = first.behavior();
         this.idleness = new KitIdleness(time, settings, () -> behavior.hasPipes(), this::leaveAsIdle);
         this.putOff = start();
@@ -107,15 +104,12 @@ final class KitHost<E extends Entity<E>> {
 
     /** Has a request handled and answers it, now or later; returns the events that are written. */
     private List<Object> handle(Delivery delivery) {
-        if (!isInMemory) {
-            startAgain();
-        }
-        idleness.used();
+        bringBack();
         Object request = delivery.request();
         if (keeper.settles(delivery, request, time.now().toEpochMilli())) {
             return List.of();
         }
-        Run run;
+        KitRun run;
         try {
             run = carryOut(keeper.isInHand() ? behavior.receiveOnce(request) : behavior.receive(request));
         } finally {
@@ -131,10 +125,22 @@ final class KitHost<E extends Entity<E>> {
         return run.written;
     }
 
-    private void bringHome(Supplier<Object> request, int life) {
-        if (life == lives && isInMemory) {
-            carryOut(behavior.receivePiped(request));
-        }
+    /** Takes what a pipe that begins now brings home. For any thread. */
+    Consumer<Supplier<Object>> home() {
+        int life = lives;
+        return request -> later(() -> {
+            if (life == lives && isInMemory) {
+                carryOut(behavior.receivePiped(request));
+            }
+        });
+    }
+
+    void erased() {
+        lives++;
+    }
+
+    void used() {
+        idleness.used();
     }
 
     private void requireTime() {
@@ -165,8 +171,13 @@ final class KitHost<E extends Entity<E>> {
         recover();
     }
 
-    Instant now() {
+    @Override
+    public Instant now() {
         return time.now();
+    }
+
+    String persistenceId() {
+        return protocol.name() + "|" + id;
     }
 
     Object state() {
@@ -204,95 +215,67 @@ final class KitHost<E extends Entity<E>> {
         drain();
     }
 
-    private void fire(Object request) {
+    /** A timer is over. */
+    void fire(Object request) {
         idleness.used();
         carryOut(behavior.receive(request));
         drain();
     }
 
-    private void drain() {
+    void drain() {
         for (Runnable next = inbox.poll(); next != null; next = inbox.poll()) {
             next.run();
         }
     }
 
-    /** What it finds around it. */
-    private final class Cluster implements KitRef.Kit, References {
-        @Override
-        public <T extends Entity<T>> EntityRef<T> to(Class<T> other, String otherId, EntityBehavior sender) {
-            return new KitRef<>(other, Sharding.checked(otherId), settings.askTimeout(), sender, this);
-        }
-
-        @Override
-        public Instant now() {
-            return time.now();
-        }
-
-        @Override
-        public Object worker() {
-            return Thread.currentThread();
-        }
-
-        @Override
-        public Sent prepare(Class<?> to, String toId, Object request, Sent.Kind kind) {
-            Object received =
-                    isItself(to, toId) ? RoundTrip.request(protocol, request) : RoundTrip.request(to, request);
-            return new Sent(to, toId, received, kind);
-        }
-
-        @Override
-        public void send(Sent prepared, Duration timeout) {
-            if (isItself(prepared.type(), prepared.id())) {
-                inbox.add(() -> handle(prepared));
-            } else {
-                sent.add(prepared);
-            }
-            if (prepared.kind() == Sent.Kind.ASK) {
-                time.after(prepared, timeout, () -> expire(prepared, timeout));
-            }
-        }
-
-        @Override
-        public Encoded encoded(Class<?> to, String toId, Object request) {
-            TypeProtocol.requireRemembers(to);
-            return relay.encoded(to, toId, request, isItself(to, toId));
-        }
+    @Override
+    public <T extends Entity<T>> EntityRef<T> to(Class<T> other, String otherId, EntityBehavior sender) {
+        return new KitRef<>(other, Sharding.checked(otherId), settings.askTimeout(), sender, this);
     }
 
-    private boolean isItself(Class<?> to, String toId) {
+    @Override
+    public Object worker() {
+        return Thread.currentThread();
+    }
+
+    KitRelay relay() {
+        return relay;
+    }
+
+    boolean isItself(Class<?> to, String toId) {
         return to == type && toId.equals(id);
     }
 
-    /** What it does with messages that are stored, and with reminders. */
-    private final class Relayed implements KitRelay.Host {
-        @Override
-        public LedgerKeeper keeper() {
-            return keeper;
+    /** Hands a request to the test, or to the entity itself. */
+    void deliver(Sent request) {
+        if (isItself(request.type(), request.id())) {
+            later(() -> handle(request));
+        } else {
+            sent.add(request);
         }
+    }
 
-        @Override
-        public @Nullable Consumer<Sent> itself(Class<?> to, String toId) {
-            return isItself(to, toId) ? KitHost.this::handle : null;
-        }
+    /** Does something with the next call of the kit, or with this one. For any thread. */
+    void later(Runnable action) {
+        inbox.add(action);
+    }
 
-        @Override
-        public void later(Runnable action) {
-            inbox.add(action);
+    /** Carries out what the behavior decides, in memory. */
+    void act(Function<EntityBehavior, List<Output>> input) {
+        bringBack();
+        try {
+            carryOut(input.apply(behavior));
+        } finally {
+            keeper.putDown();
         }
+        drain();
+    }
 
-        @Override
-        public void act(Function<EntityBehavior, List<Output>> input) {
-            if (!isInMemory) {
-                startAgain();
-            }
-            idleness.used();
-            try {
-                carryOut(input.apply(behavior));
-            } finally {
-                keeper.putDown();
-            }
-            drain();
+    private void bringBack() {
+        if (!isInMemory) {
+            startAgain();
         }
+        idleness.used();
     }
 
     /** Handles what the entity sent itself. */
@@ -309,11 +292,6 @@ final class KitHost<E extends Entity<E>> {
                 throw failed;
             }
         }
-    }
-
-    private void expire(Sent send, Duration timeout) {
-        send.expire(timeout);
-        drain();
     }
 
     private void recover() {
@@ -333,11 +311,10 @@ final class KitHost<E extends Entity<E>> {
     }
 
     private PutOff start() {
-        behavior.open(id, new Cluster());
+        behavior.open(id, this);
         store.restore(behavior);
         idleness.used();
-        Run run = new Run();
-        behavior.activate().forEach(output -> output.handledBy(run));
+        KitRun run = new KitRun(this, behavior, store, keeper, time).carryOut(behavior.activate());
         if (run.failure != null) {
             throw failed(run.failure);
         }
@@ -346,9 +323,8 @@ final class KitHost<E extends Entity<E>> {
         return new PutOff(behavior);
     }
 
-    private Run carryOut(List<Output> outputs) {
-        Run run = new Run();
-        outputs.forEach(output -> output.handledBy(run));
+    private KitRun carryOut(List<Output> outputs) {
+        KitRun run = new KitRun(this, behavior, store, keeper, time).carryOut(outputs);
         if (run.failure != null) {
             recover();
             throw failed(run.failure);
@@ -365,103 +341,5 @@ final class KitHost<E extends Entity<E>> {
         return cause instanceof UnserializableMessage unserializable
                 ? unserializable
                 : new EntityFailed(protocol.name() + " [" + id + "] failed: " + cause, cause);
-    }
-
-    /** Carries out the outputs of one input. */
-    private final class Run implements Output.Handler {
-        private final List<Object> written = new ArrayList<>();
-        private @Nullable Object reply;
-        private @Nullable String rejection;
-        private @Nullable LateReplies later;
-        private @Nullable Throwable failure;
-        private boolean isForgotten;
-        private boolean hasWritten;
-
-        @Override
-        public void reply(Output.Reply output) {
-            reply = output.value();
-        }
-
-        @Override
-        public void reject(Output.Reject output) {
-            rejection = output.reason();
-        }
-
-        @Override
-        public void later(Output.Later output) {
-            later = output.replies();
-        }
-
-        @Override
-        public void fail(Output.Fail output) {
-            failure = output.cause();
-        }
-
-        @Override
-        public void persist(Output.Persist output) {
-            write(() -> written.addAll(store.add(output.events())));
-        }
-
-        @Override
-        public void save(Output.Save output) {
-            write(() -> store.save(output.state()));
-        }
-
-        @Override
-        public void remember(Output.Remember output) {
-            write(() -> {});
-        }
-
-        private void write(Runnable store) {
-            try {
-                keeper.begin(behavior, time.now(), true, TraceContext.NONE);
-                store.run();
-            } catch (UnserializableMessage unserializable) {
-                failure = unserializable;
-                return;
-            } catch (LedgerKeeper.AnswerFailed failed) {
-                failure = failed.failure();
-                return;
-            }
-            keeper.written();
-            behavior.written().forEach(next -> next.handledBy(this));
-            hasWritten = true;
-        }
-
-        @Override
-        public void forget(Output.Forget output) {
-            store.clear();
-            keeper.clear();
-            isForgotten = true;
-            behavior.written().forEach(next -> next.handledBy(this));
-            lives++;
-        }
-
-        @Override
-        public void schedule(Output.Schedule output) {
-            time.after(output.key(), output.delay(), () -> fire(output.request()));
-        }
-
-        @Override
-        public void repeat(Output.Repeat output) {
-            time.every(output.key(), output.period(), () -> fire(output.request()));
-        }
-
-        @Override
-        public void cancel(Output.Cancel output) {
-            time.cancel(output.key());
-            idleness.used();
-        }
-
-        @Override
-        public void send(Output.Send output) {
-            output.message().run();
-        }
-
-        @Override
-        public void pipe(Output.Pipe output) {
-            int life = lives;
-            output.source().accept(request -> inbox.add(() -> bringHome(request, life)));
-        }
     }
 }

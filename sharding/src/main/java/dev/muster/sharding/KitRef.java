@@ -4,6 +4,7 @@ import dev.muster.sharding.Sent.Kind;
 import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.EntityName;
 import java.time.Duration;
@@ -11,20 +12,9 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 
 /** What an entity in an {@link EntityKit} gets as reference: hands each request to the kit. */
-record KitRef<E extends Entity<E>>(Class<E> type, String id, Duration askTimeout, EntityBehavior sender, Kit kit)
+record KitRef<E extends Entity<E>>(
+        Class<E> type, String id, Duration askTimeout, EntityBehavior sender, KitHost<?> host)
         implements EntityRef<E>, Addressee {
-
-    /** Takes requests on behalf of the cluster. */
-    interface Kit {
-        /** Makes a request to an entity ready; the result has its answer, if one is expected. */
-        Sent prepare(Class<?> type, String id, Object request, Kind kind);
-
-        /** A request to an entity as it is stored before it is sent. */
-        Encoded encoded(Class<?> type, String id, Object request);
-
-        /** Lets it go. */
-        void send(Sent prepared, Duration timeout);
-    }
 
     @Override
     public EntityName name() {
@@ -33,7 +23,8 @@ record KitRef<E extends Entity<E>>(Class<E> type, String id, Duration askTimeout
 
     @Override
     public Encoded encoded(Object request) {
-        return kit.encoded(type, id, request);
+        TypeProtocol.requireRemembers(type);
+        return host.relay().encoded(type, id, request);
     }
 
     @Override
@@ -69,9 +60,10 @@ record KitRef<E extends Entity<E>>(Class<E> type, String id, Duration askTimeout
     }
 
     private Sent send(Request<E, ?> request, Kind kind, Duration timeout) {
-        Sent prepared = kit.prepare(type, id, request, kind);
-        if (!sender.holds(() -> kit.send(prepared, timeout))) {
-            kit.send(prepared, timeout);
+        Sent prepared = new Sent(type, id, host.relay().received(type, id, request), kind);
+        Runnable send = () -> host.relay().send(prepared, timeout);
+        if (!sender.holds(send)) {
+            send.run();
         }
         return prepared;
     }

@@ -19,53 +19,51 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the messages that the entity in an {@link EntityKit} has stored, to the test, which answers in place of their receivers; and gives the entity its
- * reminders in virtual time. What the test has answered stays answered, as a receiver handles a message once. Not thread safe.
+ * Sends the requests of the entity in an {@link EntityKit}, and the messages that it has stored, to the test, which answers in place of their receivers; and
+ * gives the entity its reminders in virtual time. What the test has answered stays answered, as a receiver handles a message once. Not thread safe.
  */
 final class KitRelay {
     private static final Object REMINDERS = new Object();
 
     private final TypeProtocol protocol;
     private final KitTime time;
-    private final Host host;
-    private final Consumer<Sent> outside;
+    private final LedgerKeeper keeper;
+    private final KitHost<?> host;
     private final Map<EntityName, Class<?>> receivers = new HashMap<>();
     private final Map<Encoded, Object> requests = new HashMap<>();
     /** By the number of the message. */
     private final Map<Long, Sent> sent = new HashMap<>();
 
-    /** Has the entity carry something out. */
-    interface Host {
-        LedgerKeeper keeper();
-
-        /** What is sent to the entity itself is handled here, too; null if it is to another one. */
-        @Nullable
-        Consumer<Sent> itself(Class<?> type, String id);
-
-        /** Does something with the next call of the kit, or with this one. */
-        void later(Runnable action);
-
-        /** Carries out what the behavior decides, in memory. */
-        void act(Function<EntityBehavior, List<Output>> input);
-    }
-
-    /** @param outside takes what is sent to others */
-    KitRelay(TypeProtocol protocol, KitTime time, Host host, Consumer<Sent> outside) {
+    KitRelay(TypeProtocol protocol, KitTime time, LedgerKeeper keeper, KitHost<?> host) {
         this.protocol = protocol;
         this.time = time;
+        this.keeper = keeper;
         this.host = host;
-        this.outside = outside;
+    }
+
+    /** A request as an entity would receive it. */
+    Object received(Class<?> type, String id, Object request) {
+        return host.isItself(type, id) ? RoundTrip.request(protocol, request) : RoundTrip.request(type, request);
+    }
+
+    /** Lets a request go that is not stored. */
+    void send(Sent request, Duration timeout) {
+        host.deliver(request);
+        if (request.kind() == Sent.Kind.ASK) {
+            time.after(request, timeout, () -> {
+                request.expire(timeout);
+                host.drain();
+            });
+        }
     }
 
     /** A request to an entity, as it is stored. */
-    Encoded encoded(Class<?> type, String id, Object request, boolean isItself) {
-        Object received = isItself ? RoundTrip.request(protocol, request) : RoundTrip.request(type, request);
-        Encoded encoded = isItself ? protocol.request(request) : RoundTrip.encoded(type, request);
+    Encoded encoded(Class<?> type, String id, Object request) {
+        Object received = received(type, id, request);
+        Encoded encoded = host.isItself(type, id) ? protocol.request(request) : RoundTrip.encoded(type, request);
         receivers.put(new EntityName(WireNames.of(type), id), type);
         requests.put(encoded, received);
         return encoded;
@@ -73,11 +71,11 @@ final class KitRelay {
 
     /** The entity has written, or has come into memory: sends what may go, and looks when the next reminder is due. */
     void goOn() {
-        Outbox outbox = host.keeper().outbox();
+        Outbox outbox = keeper.outbox();
         if (outbox != null) {
-            outbox.take(nanos()).forEach(this::send);
+            outbox.take(nanos()).forEach(this::sendStored);
         }
-        Reminders reminders = host.keeper().reminders();
+        Reminders reminders = keeper.reminders();
         if (reminders == null || reminders.size() == 0) {
             time.cancel(REMINDERS);
         } else {
@@ -87,31 +85,39 @@ final class KitRelay {
     }
 
     private void remind() {
-        Reminders reminders = host.keeper().reminders();
+        Reminders reminders = keeper.reminders();
         List<Reminder> due =
                 reminders == null ? List.of() : reminders.due(time.now().toEpochMilli());
         if (!due.isEmpty()) {
-            Object request = protocol.request(due.get(0).request());
-            host.keeper().takes(due.get(0));
-            host.act(behavior -> behavior.receiveAlone(request));
+            remind(due.get(0));
         }
         goOn();
     }
 
+    /** One whose handler throws is stored with a later time, so that those behind it have their turn. */
+    private void remind(Reminder due) {
+        Object request = protocol.request(due.request());
+        keeper.takes(due);
+        try {
+            host.act(behavior -> behavior.receiveAlone(request));
+        } catch (EntityException failed) {
+            Reminders left = keeper.reminders();
+            if (left != null && left.has(due)) {
+                keeper.postpones(due, time.now().plus(Reminders.FAILED_PAUSE).toEpochMilli());
+                host.act(EntityBehavior::remember);
+            }
+            throw failed;
+        }
+    }
+
     @SuppressWarnings("FutureReturnValueIgnored") // the answer comes home by itself
-    private void send(Outgoing message) {
+    private void sendStored(Outgoing message) {
         Sent known = sent.get(message.number());
         if (known == null) {
             Class<?> type = known(receivers, message.to());
             known = new Sent(type, message.to().id(), known(requests, message.message()), Sent.Kind.ASK);
             sent.put(message.number(), known);
-            Consumer<Sent> itself = host.itself(type, message.to().id());
-            Sent fresh = known;
-            if (itself == null) {
-                outside.accept(fresh);
-            } else {
-                host.later(() -> itself.accept(fresh));
-            }
+            host.deliver(known);
         }
         known.answer().whenComplete((reply, failure) -> host.later(() -> answered(message.number(), reply, failure)));
     }
@@ -129,7 +135,7 @@ final class KitRelay {
     }
 
     private void answered(long number, @Nullable Object reply, @Nullable Throwable failure) {
-        Outbox outbox = host.keeper().outbox();
+        Outbox outbox = keeper.outbox();
         Outgoing message = outbox == null ? null : outbox.underWay(number);
         if (outbox == null || message == null) {
             return;
@@ -162,7 +168,7 @@ final class KitRelay {
                     : behavior.receiveRejection(message.tag(), request, String.valueOf(failure.getMessage()));
             reacts[0] = outputs != null;
             if (outputs != null) {
-                host.keeper().takes(message);
+                keeper.takes(message);
             }
             return outputs == null ? List.of() : outputs;
         });

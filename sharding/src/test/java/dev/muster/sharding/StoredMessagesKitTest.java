@@ -87,6 +87,19 @@ class StoredMessagesKitTest {
     }
 
     @Test
+    void a_reminder_whose_handler_throws_comes_again_after_half_a_minute_and_the_others_meanwhile() {
+        EntityKit<Alarm> alarm = EntityKit.of(Alarm::new, "a");
+        alarm.ask(new Alarm.Set());
+
+        assertThatExceptionOfType(EntityFailed.class).isThrownBy(() -> alarm.advance(Duration.ofSeconds(1)));
+        alarm.advance(Duration.ofSeconds(29));
+        assertThat(alarm.state()).isEqualTo(1L);
+        alarm.advance(Duration.ofSeconds(1));
+
+        assertThat(alarm.state()).isEqualTo(12L);
+    }
+
+    @Test
     void what_cannot_be_done_is_refused_with_the_reason() {
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Go("every day")))
@@ -111,6 +124,28 @@ class StoredMessagesKitTest {
         full.advance(Duration.ZERO);
 
         assertThat(full.state()).isEqualTo(2L);
+    }
+
+    /** Appends a digit for each reminder; the 2 cannot be the first. */
+    private static final class Alarm extends DurableEntity<Alarm, Long> {
+        record Set() implements Request<Alarm, Void> {}
+
+        record Ring(int digit) implements Request<Alarm, Void> {}
+
+        Alarm() {
+            super(0L);
+            on(
+                    Set.class,
+                    set -> save(0L).remind("early", Duration.ofSeconds(1), new Ring(2))
+                            .remind("late", Duration.ofSeconds(2), new Ring(1))
+                            .thenDone());
+            on(Ring.class, ring -> {
+                if (state() == 0 && ring.digit() == 2) {
+                    throw new IllegalStateException("too early");
+                }
+                return save(state() * 10 + ring.digit()).thenDone();
+            });
+        }
     }
 
     /** Sends something to many, and something else for each answer. */

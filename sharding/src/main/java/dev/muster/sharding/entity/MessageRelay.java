@@ -39,8 +39,6 @@ final class MessageRelay {
     private static final Duration SETTLES_AFTER = Duration.ofSeconds(1);
     /** How long a reminder waits that this release cannot read. */
     private static final Duration UNREADABLE_PAUSE = Duration.ofMinutes(1);
-    /** How long one waits whose handler has thrown. */
-    private static final Duration FAILED_PAUSE = Duration.ofSeconds(30);
     /** The type of the entities that send for consumers. */
     private static final String FORWARDER = "muster-forwarder";
     /** After so many failures in a row people want to know. */
@@ -155,9 +153,10 @@ final class MessageRelay {
                             () -> instance.behavior().receiveAlone(request)));
         } catch (EntityFailure failure) {
             if (instance.mayAct()) { // else it is the lease that has failed
-                Thrown thrown = new Thrown(due, System.currentTimeMillis() + FAILED_PAUSE.toMillis());
+                Thrown thrown = new Thrown(due, System.currentTimeMillis() + Reminders.FAILED_PAUSE.toMillis());
                 activation.tell(thrown);
-                activation.later(FAILED_PAUSE.dividedBy(2), thrown); // an entity that is down after failures drops it
+                // Once more, as an entity that is down after failures drops it.
+                activation.later(Reminders.FAILED_PAUSE.dividedBy(2), thrown);
             }
             throw failure;
         }

@@ -3,6 +3,7 @@ package dev.muster.sharding.ledger;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
 import dev.muster.sharding.ledger.LedgerEntry.Unneeded;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,6 +16,8 @@ import java.util.TreeSet;
 public final class Reminders {
     /** So many reminders an entity may have. */
     public static final int MOST = 1000;
+    /** How long one waits whose handler has thrown. */
+    public static final Duration FAILED_PAUSE = Duration.ofSeconds(30);
 
     private final Map<String, Reminder> byName = new HashMap<>();
     private final TreeSet<Reminder> byTime =

@@ -1,0 +1,135 @@
+package dev.muster.sharding;
+
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.LateReplies;
+import dev.muster.sharding.behavior.LedgerKeeper;
+import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.observation.TraceContext;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Carries out what the entity in an {@link EntityKit} has decided for one input, and keeps what came of it. */
+final class KitRun implements Output.Handler {
+    final List<Object> written = new ArrayList<>();
+
+    @Nullable
+    Object reply;
+
+    @Nullable
+    String rejection;
+
+    @Nullable
+    LateReplies later;
+
+    @Nullable
+    Throwable failure;
+
+    boolean isForgotten;
+    boolean hasWritten;
+
+    private final KitHost<?> host;
+    private final EntityBehavior behavior;
+    private final KitStore store;
+    private final LedgerKeeper keeper;
+    private final KitTime time;
+
+    KitRun(KitHost<?> host, EntityBehavior behavior, KitStore store, LedgerKeeper keeper, KitTime time) {
+        this.host = host;
+        this.behavior = behavior;
+        this.store = store;
+        this.keeper = keeper;
+        this.time = time;
+    }
+
+    KitRun carryOut(List<Output> outputs) {
+        outputs.forEach(output -> output.handledBy(this));
+        return this;
+    }
+
+    @Override
+    public void reply(Output.Reply output) {
+        reply = output.value();
+    }
+
+    @Override
+    public void reject(Output.Reject output) {
+        rejection = output.reason();
+    }
+
+    @Override
+    public void later(Output.Later output) {
+        later = output.replies();
+    }
+
+    @Override
+    public void fail(Output.Fail output) {
+        failure = output.cause();
+    }
+
+    @Override
+    public void persist(Output.Persist output) {
+        write(() -> written.addAll(store.add(output.events())));
+    }
+
+    @Override
+    public void save(Output.Save output) {
+        write(() -> store.save(output.state()));
+    }
+
+    @Override
+    public void remember(Output.Remember output) {
+        write(() -> {});
+    }
+
+    private void write(Runnable store) {
+        try {
+            keeper.begin(behavior, time.now(), true, TraceContext.NONE);
+            store.run();
+        } catch (UnserializableMessage unserializable) {
+            failure = unserializable;
+            return;
+        } catch (LedgerKeeper.AnswerFailed failed) {
+            failure = failed.failure();
+            return;
+        }
+        keeper.written();
+        carryOut(behavior.written());
+        hasWritten = true;
+    }
+
+    @Override
+    public void forget(Output.Forget output) {
+        store.clear();
+        keeper.clear();
+        isForgotten = true;
+        carryOut(behavior.written());
+        host.erased();
+    }
+
+    @Override
+    public void schedule(Output.Schedule output) {
+        time.after(output.key(), output.delay(), () -> host.fire(output.request()));
+    }
+
+    @Override
+    public void repeat(Output.Repeat output) {
+        time.every(output.key(), output.period(), () -> host.fire(output.request()));
+    }
+
+    @Override
+    public void cancel(Output.Cancel output) {
+        time.cancel(output.key());
+        host.used();
+    }
+
+    @Override
+    public void send(Output.Send output) {
+        output.message().run();
+    }
+
+    @Override
+    public void pipe(Output.Pipe output) {
+        output.source().accept(host.home());
+    }
+}
