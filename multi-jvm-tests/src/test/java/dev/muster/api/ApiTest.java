@@ -24,6 +24,7 @@ class ApiTest {
             "dev.muster.persistence.sqlite.SqliteFile",
             "dev.muster.persistence.sqlite.SqliteSettings",
             "dev.muster.runtime",
+            "dev.muster.runtime.consumer.ConsumerKit",
             "dev.muster.runtime.consumer.ConsumerStatus",
             "dev.muster.runtime.consumer.EventConsumer",
             "dev.muster.runtime.consumer.Sender",

@@ -1,0 +1,147 @@
+package dev.muster.runtime.consumer;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import dev.muster.runtime.consumer.ConsumerKit.Message;
+import dev.muster.sharding.EntityKit;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.sqlite.SQLiteDataSource;
+
+class ConsumerKitTest {
+    private final EntityKit<Order> ann = EntityKit.of(Order::new, "ann");
+    private final EntityKit<Order> bob = EntityKit.of(Order::new, "bob");
+
+    @Test
+    void entities_get_the_messages_of_each_event_once_through_a_restart() {
+        ConsumerKit<Order, Order.Added> bills = ConsumerKit.of(
+                Order.class,
+                (event, to) -> to.send(
+                        Bill.class, event.entityId(), new Bill.Add(event.event().cents())));
+        ann.ask(new Order.Add(1));
+        bob.ask(new Order.Add(2));
+
+        bills.read(ann);
+        bills.read(bob);
+        bills.restart();
+        ann.ask(new Order.Add(3));
+        bills.read(ann);
+
+        assertThat(bills.sent())
+                .containsExactly(
+                        new Message(Bill.class, "ann", new Bill.Add(1)),
+                        new Message(Bill.class, "bob", new Bill.Add(2)),
+                        new Message(Bill.class, "ann", new Bill.Add(3)));
+    }
+
+    @Test
+    void anything_else_gets_the_events_again_after_a_restart_with_the_same_keys_and_times() {
+        List<String> calls = new ArrayList<>();
+        ConsumerKit<Order, Order.Added> mails =
+                ConsumerKit.of(Order.class, event -> completedFuture(calls.add(event.key() + " " + event.storedAt())));
+        ann.restartAt(Instant.parse("2026-05-01T00:00:00Z"));
+        ann.ask(new Order.Add(1));
+
+        mails.read(ann);
+        ann.advance(Duration.ofDays(1));
+        mails.read(ann);
+        mails.restart();
+
+        assertThat(calls).containsExactly("Order|ann#1 2026-05-01T00:00:00Z", "Order|ann#1 2026-05-01T00:00:00Z");
+    }
+
+    @Test
+    void an_event_that_fails_holds_up_those_behind_it_and_comes_again() {
+        List<Long> mailed = new ArrayList<>();
+        AtomicBoolean isDown = new AtomicBoolean(true);
+        ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(
+                Order.class,
+                event -> event.sequenceNr() == 2 && isDown.get()
+                        ? failedFuture(new IOException("no mail today"))
+                        : completedFuture(mailed.add(event.sequenceNr())));
+        List.of(1L, 2L, 3L).forEach(cents -> ann.ask(new Order.Add(cents)));
+
+        assertThatIllegalStateException().isThrownBy(() -> mails.read(ann)).withCauseInstanceOf(IOException.class);
+        assertThat(mailed).containsExactly(1L);
+        isDown.set(false);
+        mails.read(ann);
+
+        assertThat(mailed).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void a_row_is_written_once_through_a_failure_and_a_restart(@TempDir Path folder) throws SQLException {
+        DataSource database = database(folder);
+        AtomicBoolean failsOnce = new AtomicBoolean(true);
+        Sql<Order.Added> sql = Sql.in(database, (event, connection) -> {
+            try (PreparedStatement insert = connection.prepareStatement("INSERT INTO orders VALUES (?)")) {
+                insert.setLong(1, event.event().cents());
+                insert.executeUpdate();
+            }
+            if (event.sequenceNr() == 2 && failsOnce.getAndSet(false)) {
+                throw new SQLException("deadlock");
+            }
+        });
+        ConsumerKit<Order, Order.Added> orders = ConsumerKit.of(Order.class, sql);
+        ann.ask(new Order.Add(1));
+        ann.ask(new Order.Add(10));
+
+        assertThatIllegalStateException().isThrownBy(() -> orders.read(ann)).withMessageContaining("deadlock");
+        assertThat(sum(database)).isEqualTo(1);
+        orders.restart();
+        orders.restart();
+        assertThat(sum(database)).isEqualTo(11);
+
+        ConsumerKit.of(Order.class, sql).read(ann);
+        assertThat(sum(database)).as("another kit begins with the first event").isEqualTo(22);
+    }
+
+    @Test
+    void an_entity_that_was_erased_is_refused() {
+        ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(Order.class, event -> completedFuture(true));
+        ann.ask(new Order.Add(1));
+        mails.read(ann);
+
+        ann.ask(new Order.Cancel());
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> mails.read(ann))
+                .withMessageContaining("[Order|ann] had 1 events and has 0");
+    }
+
+    private static DataSource database(Path folder) throws SQLException {
+        SQLiteDataSource database = new SQLiteDataSource();
+        database.setUrl("jdbc:sqlite:" + folder.resolve("views.db"));
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE orders (cents BIGINT)");
+        }
+        return database;
+    }
+
+    private static long sum(DataSource database) throws SQLException {
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement();
+                ResultSet sum = statement.executeQuery("SELECT SUM(cents) FROM orders")) {
+            assertThat(sum.next()).isTrue();
+            return sum.getLong(1);
+        }
+    }
+}
