@@ -118,7 +118,7 @@ class CassandraIT {
                 Downing.PATIENT
             })
     void views_are_right_when_the_nodes_that_make_them_are_killed(Cluster cluster) {
-        ConsumersIT.requireRightViews(cluster, 1);
+        ConsumersIT.requireRightViewsAfterRandomKills(cluster, 4);
     }
 
     @Test

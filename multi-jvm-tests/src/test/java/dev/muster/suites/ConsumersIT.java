@@ -29,7 +29,9 @@ class ConsumersIT {
     @Tag("smoke")
     @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=few")
     void views_are_right_when_the_nodes_that_make_them_are_killed(Cluster cluster) {
-        requireRightViews(cluster, 1);
+        TransfersIT.requireRightBalances(cluster, 1);
+
+        awaitRightViews(cluster);
     }
 
     @Test
@@ -70,12 +72,6 @@ class ConsumersIT {
                 .toList();
         asked.subList(0, awaited).forEach(CompletableFuture::join);
         return awaited;
-    }
-
-    static void requireRightViews(Cluster cluster, int kills) {
-        TransfersIT.requireRightBalances(cluster, kills);
-
-        awaitRightViews(cluster);
     }
 
     private static void awaitRightViews(Cluster cluster) {
