@@ -45,6 +45,7 @@ public final class Downing {
     private final DowningSettings settings;
     private final Set<Rule> off;
     private final LeaseHolder holder;
+    private final Renewals renewals;
     private final Deaths deaths;
     private final LeaseGrantor grantor;
     private final Victims victims;
@@ -58,7 +59,6 @@ public final class Downing {
     private Judgement judgement;
     private SortedSet<NodeId> doubted = Collections.emptySortedSet();
     private long number;
-    private long renewNanos;
     private long toldUntilNanos;
     private boolean wasEntitled;
     private boolean isOver;
@@ -78,6 +78,7 @@ public final class Downing {
         this.electorate = new Electorate(self, this.off);
         this.recorder = new Recorder(self, electorate, settings, nowNanos);
         this.holder = new LeaseHolder(self, settings, deaths, electorate, this.off, nowNanos);
+        this.renewals = new Renewals(self, settings, holder, this.off, nowNanos);
         this.grantor = new LeaseGrantor(
                 self,
                 deaths,
@@ -88,7 +89,6 @@ public final class Downing {
         this.external = new ExternalLease(settings.strategy());
         this.decisions = new Decisions(self, deaths, fence, holder, grantor, this.off);
         this.judgement = Judgement.of(picture, settings.strategy());
-        this.renewNanos = nowNanos;
         this.toldUntilNanos = nowNanos;
     }
 
@@ -109,7 +109,7 @@ public final class Downing {
         deaths.look(next);
         grantor.look(nowNanos, last, next);
         if (!last.census().present().equals(next.census().present())) {
-            renewNanos = nowNanos;
+            renewals.hurry();
         }
         for (Voter voter : last.census().voters()) {
             if (next.census().find(voter.node()).isEmpty()) {
@@ -232,7 +232,7 @@ public final class Downing {
     /** The machine was suspended, and {@code nowNanos} does not count that time: nobody knows how old this node's lease is. */
     public List<Output> suspended(long nowNanos) {
         holder.end(nowNanos);
-        renewNanos = nowNanos;
+        renewals.hurry();
         return advance(nowNanos, new ArrayList<>());
     }
 
@@ -262,12 +262,9 @@ public final class Downing {
         Message.Renew renewal =
                 new Message.Renew(number, claims, electorate.record().revision());
         grantor.claims(renewal, kinds);
-        for (NodeId node : picture.census().present()) {
-            if (!node.equals(self) && !deaths.isDead(node)) {
-                outputs.add(new Output.Send(node, renewal));
-            }
-        }
-        renewNanos = nowNanos + settings.renewInterval().toNanos();
+        SortedSet<NodeId> living = picture.census().present();
+        living.removeIf(node -> !node.equals(self) && deaths.isDead(node));
+        renewals.send(nowNanos, renewal, living, outputs);
         holder.asked(nowNanos, number);
     }
 
@@ -285,7 +282,7 @@ public final class Downing {
             return false;
         }
         grantor.votersChanged(nowNanos);
-        renewNanos = nowNanos;
+        renewals.hurry();
         judgement = Judgement.of(picture, recorder.strategy(picture.census()));
         SortedSet<NodeId> struck = picture.census().staying();
         struck.retainAll(next.out());
@@ -314,9 +311,11 @@ public final class Downing {
                 grantor.votersChanged(nowNanos);
             }
             decisions.review(picture.census(), judgement);
-            if (claim(nowNanos) || nowNanos - renewNanos >= 0) {
+            claim(nowNanos);
+            if (renewals.isDue(nowNanos)) {
                 renew(nowNanos, outputs);
             }
+            renewals.askTheRest(nowNanos, outputs);
             recorder.strike(nowNanos, picture.census(), fence, decisions, outputs);
             if (electorate.isLast(picture.census())) {
                 holder.end(nowNanos); // others may form the next cluster as soon as nobody is recorded
@@ -346,8 +345,10 @@ public final class Downing {
         wasEntitled = isEntitled;
     }
 
-    private boolean claim(long nowNanos) {
-        return fence.claim(victims.claims(nowNanos, picture, judgement, decisions, recorder.struck()), number + 1);
+    private void claim(long nowNanos) {
+        if (fence.claim(victims.claims(nowNanos, picture, judgement, decisions, recorder.struck()), number + 1)) {
+            renewals.hurry();
+        }
     }
 
     private void decide(long nowNanos, List<Output> outputs) {

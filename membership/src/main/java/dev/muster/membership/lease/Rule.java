@@ -23,5 +23,9 @@ public enum Rule {
     /** A dead member, too, is downed by a quorum only. */
     QUORUM_FOR_THE_DEAD,
     /** Victims are named in one order, whatever the order in which they were noticed. */
-    SORTED_VICTIMS
+    SORTED_VICTIMS,
+    /** Whoever gets no quorum from the members that it has asked asks the others, too. */
+    ASK_THE_REST,
+    /** Small clusters send each renewal to all. Without this, simulations of few nodes try what large clusters do. */
+    SMALL_CLUSTERS_ASK_ALL
 }

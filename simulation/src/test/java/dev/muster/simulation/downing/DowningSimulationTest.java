@@ -103,7 +103,9 @@ class DowningSimulationTest {
                 "QUORUM_FOR_THE_DEAD",
                 "STILLBORN_DO_NOT_COUNT",
                 "RECORDED_VOTERS",
-                "STORE_BREAKS_TIES"
+                "STORE_BREAKS_TIES",
+                "ASK_THE_REST",
+                "SMALL_CLUSTERS_ASK_ALL"
             })
     void a_core_without_one_of_its_rules_breaks(Rule rule) {
         Set<Rule> off = EnumSet.of(rule);

@@ -1,0 +1,102 @@
+package dev.muster.membership.lease;
+
+import static dev.muster.membership.lease.NodeUnderTest.A;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.DownAll;
+import dev.muster.membership.downing.KeepMajority;
+import dev.muster.membership.downing.Phase;
+import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Strategy;
+import dev.muster.membership.downing.Voter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Whom a member of a large cluster asks for its lease. */
+class RenewalsTest {
+    private final SortedSet<NodeId> others = new TreeSet<>();
+
+    private NodeUnderTest among(int members, Strategy strategy) {
+        NodeUnderTest node = new NodeUnderTest(A, strategy);
+        List<Voter> voters = new ArrayList<>(List.of(new Voter(A, Phase.UP, members, new TreeSet<>())));
+        for (int number = 1; number < members; number++) {
+            NodeId other = new NodeId("n" + (1_000 + number), 1, number);
+            others.add(other);
+            voters.add(new Voter(other, Phase.UP, number, new TreeSet<>()));
+        }
+        node.voting.addAll(others);
+        assertThat(asked(node.look(new Census(voters), new TreeSet<>()))).containsExactlyElementsOf(others);
+        return node;
+    }
+
+    private NodeUnderTest among(int members) {
+        return among(members, new KeepMajority(""));
+    }
+
+    private static List<NodeId> asked(List<Output> outputs) {
+        return NodeUnderTest.only(Output.Send.class, outputs).stream()
+                .filter(send -> send.message() instanceof Message.Renew)
+                .map(Output.Send::to)
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"32, 31", "33, 18", "100, 56", "1000, 551"})
+    void beyond_32_members_a_quorum_and_a_margin_are_asked_and_each_member_every_second_time(int members, int some) {
+        NodeUnderTest node = among(members);
+
+        List<NodeId> first = asked(node.run(500));
+        List<NodeId> second = asked(node.run(500));
+
+        assertThat(first).hasSize(some);
+        assertThat(second).hasSize(some).containsAll(Split.without(others, new TreeSet<>(first)));
+        assertThat(node.isEntitled()).isTrue();
+    }
+
+    @Test
+    void the_rest_is_asked_once_when_a_renewal_falls_short_and_the_lease_runs_from_the_first_sending() {
+        NodeUnderTest node = among(40);
+        node.voting.clear();
+        SortedSet<NodeId> first = new TreeSet<>(asked(node.run(500)));
+        first.stream().limit(10).forEach(voter -> node.votes(voter, 2, Message.Grant.GRANTED));
+        node.voting.addAll(others);
+
+        assertThat(asked(node.run(100))).isEmpty();
+        List<Output> outputs = node.run(300);
+
+        assertThat(asked(outputs)).containsExactlyElementsOf(Split.without(others, first));
+        assertThat(outputs).contains(new Output.Lease(NodeUnderTest.at(3_500)));
+    }
+
+    @Test
+    void all_are_asked_at_once_after_a_pause() {
+        NodeUnderTest node = among(40);
+        node.voting.clear();
+
+        node.sleep(2_800);
+
+        assertThat(asked(node.run(100))).hasSize(39);
+    }
+
+    @Test
+    void all_hear_of_a_claim_in_each_renewal() {
+        NodeUnderTest node = among(40);
+
+        assertThat(asked(node.ended(others.last()))).containsAll(others.headSet(others.last()));
+        assertThat(asked(node.run(500))).hasSize(38);
+    }
+
+    @Test
+    void all_are_asked_where_some_are_no_quorum() {
+        NodeUnderTest node = among(40, new DownAll());
+
+        assertThat(asked(node.run(500))).hasSize(39);
+    }
+}
