@@ -3,6 +3,7 @@ package dev.muster.sharding.explore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.explore.Scenario.Change;
+import dev.muster.simulation.Explorer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,7 +84,7 @@ class ExplorerTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void a_planted_fault_is_found(Fault fault) {
-        Explorer.Result result = Explorer.explore(scenarioOf(fault), fault);
+        Explorer.Result<Step> result = Orders.explore(scenarioOf(fault), fault);
 
         LOG.info("{} after {} states: {}", fault, result.states(), result.wrong());
         assertThat(result.wrong()).contains(Violation.class.getSimpleName());
@@ -106,9 +107,9 @@ class ExplorerTest {
     }
 
     private static void isRight(Scenario scenario) {
-        Explorer.Result result = Explorer.explore(scenario, Fault.NONE);
+        Explorer.Result<Step> result = Orders.explore(scenario, Fault.NONE);
 
-        LOG.info("{} states, {} ends: {}", result.states(), result.ends(), scenario);
+        LOG.info("{} states: {}", result.states(), scenario);
         assertThat(result.wrong()).as("%s %s", scenario, result.schedule()).isEmpty();
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.membership.lease.Rule;
+import dev.muster.simulation.Explorer;
 import dev.muster.simulation.Marks;
 import dev.muster.simulation.exploration.Exploration;
 import java.time.Duration;
@@ -70,7 +71,7 @@ public final class DowningSimulation {
     public static List<Explored> explore() {
         return Exploration.SCENARIOS.entrySet().stream()
                 .map(each -> {
-                    Exploration.Result result = Exploration.explore(each.getValue(), MOST_STATES);
+                    Explorer.Result<?> result = Exploration.explore(each.getValue(), MOST_STATES);
                     String wrong = result.states() >= MOST_STATES ? "there are more states" : result.wrong();
                     return new Explored(
                             each.getKey(),

@@ -1,39 +1,37 @@
 package dev.muster.simulation.exploration;
 
 import dev.muster.simulation.Digest;
+import dev.muster.simulation.Explorer;
 import dev.muster.simulation.downing.Scenario;
 import dev.muster.simulation.downing.Scenario.Disturbance;
 import dev.muster.simulation.downing.Scenario.Disturbance.Kind;
 import dev.muster.simulation.downing.Scenario.Links;
-import dev.muster.simulation.downing.World.Violation;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Runs every schedule of a scenario: at each time, every disturbance that is left, and none. Each state once. */
-public final class Exploration {
+public final class Exploration implements Explorer.State<Exploration.Step> {
     /** What is explored, by name. */
     public static final Map<String, Scenario> SCENARIOS = scenarios();
 
     /** How long the beginning may take until all are up and have leases. */
     private static final int FIRST_ROUNDS = 24;
 
-    /**
-     * What came of it.
-     *
-     * @param states how many there are
-     * @param wrong what was broken first, or empty
-     * @param schedule what led there, one disturbance or round a line
-     */
-    public record Result(int states, String wrong, List<String> schedule) {}
+    /** A disturbance, or without one a round. */
+    public record Step(@Nullable Disturbance disturbance, String text) {
+        private static final Step ROUND = new Step(null, "round");
 
-    private final Map<Digest.Value, Integer> visited = new HashMap<>();
-    private final Deque<String> schedule = new ArrayDeque<>();
-    private final int mostStates;
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+
+    private final SmallWorld world;
+    private int left;
 
     private static Map<String, Scenario> scenarios() {
         Map<String, Scenario> scenarios = new LinkedHashMap<>();
@@ -53,58 +51,53 @@ public final class Exploration {
         return scenarios;
     }
 
-    private Exploration(int mostStates) {
-        this.mostStates = mostStates;
+    private Exploration(SmallWorld world, int left) {
+        this.world = world;
+        this.left = left;
     }
 
-    public static Result explore(Scenario scenario, int mostStates) {
-        Exploration exploration = new Exploration(mostStates);
-        try {
-            SmallWorld world = new SmallWorld(scenario);
-            for (int round = 0; round < FIRST_ROUNDS; round++) {
-                world.step();
-            }
-            exploration.follow(world, scenario.disturbances());
-            return new Result(exploration.visited.size(), "", List.of());
-        } catch (Violation | IllegalArgumentException | AssertionError wrong) {
-            return new Result(exploration.visited.size(), String.valueOf(wrong), new ArrayList<>(exploration.schedule));
-        }
-    }
-
-    /** Lets rounds pass until nothing is new, and disturbs the world at each. */
-    private void follow(SmallWorld start, int left) {
-        SmallWorld world = start;
-        int rounds = 0;
-        while (isNew(world, left)) {
-            if (left > 0) {
-                for (Disturbance disturbance : world.disturbances()) {
-                    SmallWorld next = world.copy();
-                    schedule.addLast(disturbance + "" + world);
-                    next.disturb(disturbance);
-                    follow(next, left - 1);
-                    schedule.removeLast();
-                }
-            }
-            schedule.addLast("round");
-            rounds++;
+    /** From the time when all are up, and no more than so many states. */
+    public static Explorer.Result<Step> explore(Scenario scenario, int mostStates) {
+        SmallWorld world = new SmallWorld(scenario);
+        for (int round = 0; round < FIRST_ROUNDS; round++) {
             world.step();
         }
-        for (int round = 0; round < rounds; round++) {
-            schedule.removeLast();
+        return Explorer.explore(new Exploration(world, scenario.disturbances()), mostStates);
+    }
+
+    @Override
+    public List<Step> steps() {
+        List<Step> steps = new ArrayList<>();
+        if (left > 0) {
+            world.disturbances().forEach(disturbance -> steps.add(new Step(disturbance, disturbance + "" + world)));
+        }
+        steps.add(Step.ROUND);
+        return steps;
+    }
+
+    @Override
+    public void take(Step step) {
+        Disturbance disturbance = step.disturbance();
+        if (disturbance == null) {
+            world.step();
+        } else {
+            world.disturb(disturbance);
+            left--;
         }
     }
 
-    /** Whether this state was not reached yet with as many disturbances left. */
-    private boolean isNew(SmallWorld world, int left) {
-        if (visited.size() >= mostStates) {
-            return false;
-        }
-        Digest.Value digest = world.digest();
-        Integer known = visited.get(digest);
-        if (known != null && known >= left) {
-            return false;
-        }
-        visited.put(digest, left);
-        return true;
+    @Override
+    public Exploration copy() {
+        return new Exploration(world.copy(), left);
+    }
+
+    @Override
+    public Digest.Value digest() {
+        return world.digest();
+    }
+
+    @Override
+    public int budget() {
+        return left;
     }
 }

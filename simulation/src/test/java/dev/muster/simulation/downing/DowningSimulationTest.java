@@ -3,6 +3,7 @@ package dev.muster.simulation.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.lease.Rule;
+import dev.muster.simulation.Explorer;
 import dev.muster.simulation.Marks;
 import dev.muster.simulation.downing.Scenario.Disturbance;
 import dev.muster.simulation.exploration.Exploration;
@@ -124,7 +125,7 @@ class DowningSimulationTest {
     @ParameterizedTest
     @ValueSource(strings = {"partitions-of-3", "one-way-cuts-of-3"})
     void no_order_of_two_disturbances_of_three_nodes_lets_two_act(String name) {
-        Exploration.Result result =
+        Explorer.Result<?> result =
                 Exploration.explore(Objects.requireNonNull(Exploration.SCENARIOS.get(name)), MOST_STATES);
 
         assertThat(result.wrong()).as("after %s", result.schedule()).isEmpty();
@@ -142,7 +143,7 @@ class DowningSimulationTest {
                         Disturbance.Kind.LEAVE)
                 .joinedBy(1);
 
-        Exploration.Result result = Exploration.explore(scenario, MOST_STATES);
+        Explorer.Result<?> result = Exploration.explore(scenario, MOST_STATES);
 
         assertThat(result.wrong()).as("after %s", result.schedule()).isEmpty();
         assertThat(result.states()).isBetween(1_000, MOST_STATES - 1);
