@@ -169,6 +169,18 @@ class SnapshotFormsTest {
     }
 
     @Test
+    void a_snapshot_whose_upcast_gives_null_is_made_of_the_events_or_not_at_all() {
+        fill("null", EVERY_TEN, 25, 20);
+        fill("null-gone", FORGETFUL, 20, 20);
+
+        Release<Emptied> second = release(Emptied.class, Emptied::new, EVERY_TEN);
+
+        assertThat(second.ask("null", new Emptied.Get())).isEqualTo(new Emptied.Content(25));
+        assertThatThrownBy(() -> second.ask("null-gone", new Emptied.Get()))
+                .hasMessageContaining("Purse [null-gone] could not start: events from number 1 on are deleted");
+    }
+
+    @Test
     void without_its_events_an_entity_whose_state_loses_a_component_goes_on() {
         Release<Counting> first = release(Counting.class, Counting::new, FORGETFUL);
         first.ask("less", new Counting.Add(20));
@@ -362,6 +374,29 @@ class SnapshotFormsTest {
         @Override
         protected Content apply(Content state, Added event) {
             return new Content(-1);
+        }
+    }
+
+    /** Has a faulty upcast. */
+    @Wire("Purse")
+    public static final class Emptied extends EventSourcedEntity<Emptied, Emptied.Content, Added> {
+        public record Get() implements Request<Emptied, Content> {}
+
+        @Wire(version = 2)
+        public record Content(long sum) {}
+
+        record FirstContent(long total) {}
+
+        @SuppressWarnings("NullAway") // that is the fault
+        public Emptied() {
+            super(new Content(0));
+            upcastState(FirstContent.class, old -> null);
+            on(Get.class, get -> reply(state()));
+        }
+
+        @Override
+        protected Content apply(Content state, Added event) {
+            return new Content(state.sum() + event.by());
         }
     }
 
