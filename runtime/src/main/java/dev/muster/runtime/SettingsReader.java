@@ -72,7 +72,11 @@ final class SettingsReader {
 
     /** The keys that exist, without those that only a system property has. */
     static Set<String> keys() {
-        return known(ConfigFactory.defaultReferenceUnresolved().resolve()).keySet();
+        Config others = ConfigFactory.systemProperties().withoutPath(ROOT); // a library's defaults may name them
+        return known(ConfigFactory.defaultReferenceUnresolved()
+                        .withFallback(others)
+                        .resolve())
+                .keySet();
     }
 
     /**
