@@ -3,6 +3,8 @@ package dev.muster.suites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.Request;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -17,8 +19,17 @@ import org.junit.jupiter.api.Test;
 class StarvedStartIT {
     private static final int ENTITIES = 2000;
 
+    /** Stores nothing. */
+    static final class Guest extends Entity<Guest> {
+        record Greet() implements Request<Guest, Void> {}
+
+        Guest() {
+            on(Greet.class, greet -> done());
+        }
+    }
+
     @Test
-    @ClusterTest(nodes = 3, entities = Counter.class)
+    @ClusterTest(nodes = 3, entities = Guest.class)
     void a_node_that_is_ready_answers(Cluster cluster) {
         cluster.nodes().forEach(node -> node.cpuQuota(0.2));
 
@@ -34,7 +45,7 @@ class StarvedStartIT {
     }
 
     @Test
-    @ClusterTest(nodes = 1, entities = Counter.class)
+    @ClusterTest(nodes = 1, entities = Guest.class)
     void none_of_twenty_thousand_first_requests_times_out(Cluster cluster) {
         ClusterNode node = cluster.node("n1");
         node.cpuQuota(0.5);
@@ -47,10 +58,10 @@ class StarvedStartIT {
     private static long answered(Node node, int requests) {
         long beginNanos = System.nanoTime();
         List<CompletableFuture<Boolean>> asked = IntStream.range(0, requests)
-                .mapToObj(number -> node.entity(Counter.class, "counter-" + number % ENTITIES)
-                        .ask(new Counter.Get())
+                .mapToObj(number -> node.entity(Guest.class, "guest-" + number % ENTITIES)
+                        .ask(new Guest.Greet())
                         .toCompletableFuture()
-                        .handle((total, failure) -> failure == null))
+                        .handle((done, failure) -> failure == null))
                 .toList();
         long answered = asked.stream().filter(CompletableFuture::join).count();
         System.out.printf(
