@@ -1,6 +1,7 @@
 package dev.muster.benchmarks.failover;
 
 import dev.muster.benchmarks.load.Crew;
+import dev.muster.benchmarks.measure.Entrant;
 import dev.muster.benchmarks.measure.Options;
 import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Percentile;
@@ -42,34 +43,34 @@ public final class Failover {
         if (noCut.isPresent() && failover.faults.remove(Fault.CUT)) {
             sheet.note("nobody is cut off, because " + noCut.get());
         }
-        List<String> labels = options.words(
-                "subjects", new Defaults(String.join(",", Contender.labels()), "muster"), Contender.labels());
-        sheet.columns(labels);
+        List<Entrant> entrants =
+                Entrant.of(options, new Defaults(String.join(",", Contender.labels()), "muster"), Contender.labels());
+        sheet.columns(entrants.stream().map(Entrant::label).toList());
         int forks = options.number("forks", Defaults.always("1"), 100);
         for (int nodes : options.numbers("nodes", new Defaults("3,5", "3"), 9)) {
             for (int fork = 0; fork < forks; fork++) {
-                for (String label : Turns.order(labels, fork)) {
-                    failover.measure(Contender.labelled(label), nodes);
+                for (Entrant entrant : Turns.order(entrants, fork)) {
+                    failover.measure(entrant, nodes);
                 }
             }
         }
     }
 
-    private void measure(Contender contender, int nodes) throws IOException, InterruptedException {
-        try (Trial trial = Trial.start(contender, nodes, shards)) {
+    private void measure(Entrant entrant, int nodes) throws IOException, InterruptedException {
+        try (Trial trial = Trial.start(entrant, nodes, shards)) {
             for (int round = 1; round <= rounds; round++) {
                 for (Fault fault : faults) {
-                    sheet.progress(nodes + " nodes, " + contender.label() + ", " + fault.label() + " " + round);
+                    sheet.progress(nodes + " nodes, " + entrant.label() + ", " + fault.label() + " " + round);
                     String cell = nodes + " nodes " + fault.label();
                     trial.restore();
-                    trial.hit(fault).forEach((phase, seconds) -> add(cell, phase, contender, seconds));
+                    trial.hit(fault).forEach((phase, seconds) -> add(cell, phase, entrant, seconds));
                 }
             }
         }
     }
 
-    private void add(String cell, String phase, Contender contender, double[] seconds) {
-        sheet.add(cell, phase + " p50 s", contender.label(), Percentile.of(seconds, 0.5));
-        sheet.add(cell, phase + " p99 s", contender.label(), Percentile.of(seconds, 0.99));
+    private void add(String cell, String phase, Entrant entrant, double[] seconds) {
+        sheet.add(cell, phase + " p50 s", entrant.label(), Percentile.of(seconds, 0.5));
+        sheet.add(cell, phase + " p99 s", entrant.label(), Percentile.of(seconds, 0.99));
     }
 }

@@ -2,6 +2,7 @@ package dev.muster.benchmarks.failover;
 
 import dev.muster.benchmarks.load.Crew;
 import dev.muster.benchmarks.load.Site;
+import dev.muster.benchmarks.measure.Entrant;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Words;
 import java.io.IOException;
@@ -47,12 +48,14 @@ final class Trial implements AutoCloseable {
     }
 
     /** Starts a cluster of so many nodes, with an entity in each of so many shards. */
-    static Trial start(Contender contender, int nodes, int shards) throws IOException, InterruptedException {
+    static Trial start(Entrant entrant, int nodes, int shards) throws IOException, InterruptedException {
+        Contender contender = Contender.labelled(entrant.subject());
+        Entrant ofKind = new Entrant(entrant.label(), contender.kind().label(), entrant.classPath());
         Network network = Network.open();
         List<String> flags = new ArrayList<>(FLAGS);
         flags.addAll(contender.flags());
         Crew crew = Crew.of(
-                new Crew.Plan(FailoverNode.class, contender.kind(), 1, shards, Site.NEVER),
+                new Crew.Plan(FailoverNode.class, ofKind, 1, shards, Site.NEVER),
                 new Crew.Lodging(network::next, flags));
         Trial trial = new Trial(network, crew, shards);
         try {

@@ -1,5 +1,6 @@
 package dev.muster.benchmarks.load;
 
+import dev.muster.benchmarks.measure.Entrant;
 import dev.muster.benchmarks.measure.Sheet;
 import dev.muster.benchmarks.process.Child;
 import dev.muster.benchmarks.process.Words;
@@ -31,12 +32,17 @@ public final class Crew implements AutoCloseable {
      * What a crew is made of.
      *
      * @param main the class that serves the commands of the case
-     * @param kind the subject
+     * @param entrant the subject
      * @param members how many nodes must be there before the first shard gets a host
      * @param shards of each entity type
      * @param passivateAfter how long an entity of the light kind may be idle
      */
-    public record Plan(Class<?> main, Kind kind, int members, int shards, Duration passivateAfter) {}
+    public record Plan(Class<?> main, Entrant entrant, int members, int shards, Duration passivateAfter) {
+        /** For a subject of this checkout. */
+        public Plan(Class<?> main, Kind kind, int members, int shards, Duration passivateAfter) {
+            this(main, Entrant.own(kind.label()), members, shards, passivateAfter);
+        }
+    }
 
     /**
      * Where its nodes live.
@@ -111,7 +117,7 @@ public final class Crew implements AutoCloseable {
 
     /** The subject. */
     public String label() {
-        return plan.kind().label();
+        return plan.entrant().label();
     }
 
     /** A node, in the order of their start. */
@@ -159,11 +165,12 @@ public final class Crew implements AutoCloseable {
     private Child launch(int index, int seed, OptionalInt core) throws IOException {
         Site site = new Site(
                 places.get(index), places.get(seed), plan.shards(), plan.passivateAfter(), folder.resolve("n" + index));
-        Words words = site.words().with("kind", label()).with("folder", folder);
+        Words words = site.words().with("kind", plan.entrant().subject()).with("folder", folder);
         List<String> flags = flags();
         // Else connections leave from another address, and a filter between the nodes' own ones does not see them.
         flags.add("-Dpekko.remote.artery.advanced.tcp.outbound-client-hostname="
                 + places.get(index).host());
-        return Child.start(label() + " " + index, plan.main(), flags, words, core);
+        Child.Program program = new Child.Program(plan.entrant().classPath(), plan.main());
+        return Child.start(label() + " " + index, program, flags, words, core);
     }
 }

@@ -7,6 +7,7 @@ import dev.muster.benchmarks.load.Load;
 import dev.muster.benchmarks.load.LoadNode;
 import dev.muster.benchmarks.load.Round;
 import dev.muster.benchmarks.load.Site;
+import dev.muster.benchmarks.measure.Entrant;
 import dev.muster.benchmarks.measure.Options;
 import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
@@ -54,13 +55,14 @@ public final class Local {
     private void fork(int fork, int counted) throws IOException, InterruptedException {
         List<Crew> crews = new ArrayList<>();
         try {
-            List<String> labels = options.words(
-                    "subjects", new Defaults(String.join(",", Kind.compared()), "muster,classic"), Kind.all());
+            List<Entrant> entrants =
+                    Entrant.of(options, new Defaults(String.join(",", Kind.compared()), "muster,classic"), Kind.all());
+            List<String> labels = entrants.stream().map(Entrant::label).toList();
             sheet.columns(labels);
             sheet.progress("fork " + (fork + 1) + ": starting " + labels);
-            for (String label : labels) {
-                Crew.Plan plan = new Crew.Plan(LoadNode.class, Kind.labelled(label), 1, SHARDS, Site.NEVER);
-                crews.add(Crew.of(plan).start(1));
+            for (Entrant entrant : entrants) {
+                crews.add(Crew.of(new Crew.Plan(LoadNode.class, entrant, 1, SHARDS, Site.NEVER))
+                        .start(1));
             }
             for (Load load : cells()) {
                 sheet.progress("fork " + (fork + 1) + ": " + cell(load));

@@ -37,6 +37,7 @@ public final class Options {
             "cores",
             "rate",
             "shards",
+            "before",
             "results");
     private static final String QUICK = "--quick";
 
@@ -101,6 +102,11 @@ public final class Options {
     /** The folder in which runs are kept, if another one than usual. */
     public Optional<Path> results() {
         return Optional.ofNullable(values.get("results")).map(Path::of);
+    }
+
+    /** Another checkout, whose Muster is to be compared with this one. */
+    Optional<Path> before() {
+        return Optional.ofNullable(values.get("before")).map(Path::of);
     }
 
     /** What a run was asked for, as on the command line; where it is kept is left out. */

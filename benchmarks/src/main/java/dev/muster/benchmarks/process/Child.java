@@ -19,22 +19,25 @@ public final class Child implements AutoCloseable {
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final Jvm jvm;
 
+    /** What a child runs: the class of that name on a class path. */
+    public record Program(String classPath, Class<?> main) {}
+
     private Child(String name, ProcessBuilder command) throws IOException {
         jvm = Jvm.start(name, command, Output.lines(lines::add, () -> lines.add(END)));
     }
 
     /** Starts a child whose {@code main} gets {@code words} and serves {@link Commands}; {@link #awaitReady} says when it does. */
     public static Child start(String name, Class<?> main, List<String> flags, Words words) throws IOException {
-        return start(name, main, flags, words, OptionalInt.empty());
+        return start(name, new Program(System.getProperty("java.class.path"), main), flags, words, OptionalInt.empty());
     }
 
-    /** The same, bound to one processor if {@code core} names one. */
-    public static Child start(String name, Class<?> main, List<String> flags, Words words, OptionalInt core)
+    /** The same with any classes, bound to one processor if {@code core} names one. */
+    public static Child start(String name, Program program, List<String> flags, Words words, OptionalInt core)
             throws IOException {
         List<String> all = new ArrayList<>(flags);
         all.add("-Dlogback.configurationFile=quiet.xml");
         ProcessBuilder command =
-                Jvm.command(all, System.getProperty("java.class.path"), main.getName(), List.of(words.toString()));
+                Jvm.command(all, program.classPath(), program.main().getName(), List.of(words.toString()));
         core.ifPresent(number -> command.command().addAll(0, List.of("taskset", "-c", Integer.toString(number))));
         return new Child(name, command);
     }

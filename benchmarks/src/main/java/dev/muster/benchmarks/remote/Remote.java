@@ -7,6 +7,7 @@ import dev.muster.benchmarks.load.Load;
 import dev.muster.benchmarks.load.LoadNode;
 import dev.muster.benchmarks.load.Round;
 import dev.muster.benchmarks.load.Site;
+import dev.muster.benchmarks.measure.Entrant;
 import dev.muster.benchmarks.measure.Options;
 import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
@@ -66,11 +67,11 @@ public final class Remote {
         List<Crew> crews = new ArrayList<>();
         asked.clear();
         try {
-            List<String> labels = options.words(
-                    "subjects", new Defaults(String.join(",", Kind.clustered()), "muster"), Kind.clustered());
-            sheet.columns(labels);
-            for (String label : labels) {
-                crews.add(started(Kind.labelled(label), entities));
+            List<Entrant> entrants =
+                    Entrant.of(options, new Defaults(String.join(",", Kind.clustered()), "muster"), Kind.clustered());
+            sheet.columns(entrants.stream().map(Entrant::label).toList());
+            for (Entrant entrant : entrants) {
+                crews.add(started(entrant, entities));
             }
             for (Load load : cells(entities)) {
                 sheet.progress("fork " + (fork + 1) + ": " + cell(load));
@@ -92,12 +93,12 @@ public final class Remote {
         }
     }
 
-    private Crew started(Kind kind, int entities) throws IOException, InterruptedException {
+    private Crew started(Entrant entrant, int entities) throws IOException, InterruptedException {
         OptionalInt core = options.words("cores", Defaults.always("shared"), List.of("shared", "own"))
                         .contains("own")
                 ? OptionalInt.of(0)
                 : OptionalInt.empty();
-        Crew crew = Crew.of(new Crew.Plan(LoadNode.class, kind, 2, SHARDS, Site.NEVER));
+        Crew crew = Crew.of(new Crew.Plan(LoadNode.class, entrant, 2, SHARDS, Site.NEVER));
         crew.start(2, core);
         crew.child(0).ask("prepare-in", far(crew).with("entities", entities), LIMIT);
         return crew;

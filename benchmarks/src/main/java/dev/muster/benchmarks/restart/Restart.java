@@ -85,12 +85,14 @@ public final class Restart {
         }
     }
 
+    /** The same asks once more show what is left when code is compiled, shards have started and entities exist. */
     private void afterStart(Contender contender, Members members, String mode)
             throws IOException, InterruptedException {
         Words found = members.ask(0, mode);
         String cell = mode + ", " + shards + " shards";
         sheet.add(cell, "first answer ms", contender.label(), found.value("first"));
         sheet.add(cell, "all answers ms", contender.label(), found.value("all"));
+        sheet.add(cell, "once more ms", contender.label(), members.ask(0, mode).value("all"));
     }
 
     /** The figures are those of the caller that fared worst. */
