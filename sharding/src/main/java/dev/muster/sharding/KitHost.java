@@ -14,6 +14,7 @@ import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.storage.TypeStorage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -177,7 +178,7 @@ final class KitHost<E extends Entity<E>> implements References {
     }
 
     String persistenceId() {
-        return protocol.name() + "|" + id;
+        return TypeStorage.persistenceIdOf(protocol.name(), id);
     }
 
     Object state() {

@@ -100,7 +100,7 @@ final class EntityPages {
 
     private Optional<Durable> durable(StoreReader store, String name, String id) {
         StoredType type = StoredTypes.of(node.system()).named(name);
-        return store.state(name + "|" + id)
+        return store.state(type.persistenceIdOf(id))
                 .map(stored -> new Durable(
                         name,
                         id,
@@ -111,7 +111,7 @@ final class EntityPages {
 
     private Optional<EventSourced> eventSourced(StoreReader store, String name, String id, int count) {
         StoredType type = StoredTypes.of(node.system()).named(name);
-        String persistenceId = name + "|" + id;
+        String persistenceId = type.persistenceIdOf(id);
         StoredType.Rebuilt rebuilt = type.rebuild(id, store::snapshot, (from, into) -> {
             long highest = store.highest(persistenceId);
             store.replay(persistenceId, from, highest, into);
@@ -121,15 +121,15 @@ final class EntityPages {
             return Optional.empty();
         }
         long last = rebuilt.state() == null ? store.highest(persistenceId) : rebuilt.sequenceNr();
-        List<Event> events = count == 0 ? List.of() : lastEvents(store, name, id, last, count);
+        List<Event> events = count == 0 ? List.of() : lastEvents(store, type, id, last, count);
         return Optional.of(new EventSourced(name, id, last, rebuilt.state(), rebuilt.fault(), events));
     }
 
-    private List<Event> lastEvents(StoreReader store, String name, String id, long last, int count) {
+    private List<Event> lastEvents(StoreReader store, StoredType type, String id, long last, int count) {
         long back = 2L * count;
         while (true) {
-            LastEvents found = new LastEvents(StoredTypes.of(node.system()).named(name), id, count);
-            store.replay(name + "|" + id, Math.max(1, last - back + 1), last, found::add);
+            LastEvents found = new LastEvents(type, id, count);
+            store.replay(type.persistenceIdOf(id), Math.max(1, last - back + 1), last, found::add);
             if (found.isFull || back >= Math.min(last, FURTHEST_BACK)) {
                 return List.copyOf(found.events);
             }

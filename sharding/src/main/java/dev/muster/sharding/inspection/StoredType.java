@@ -9,6 +9,7 @@ import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.storage.StateRebuild;
 import dev.muster.sharding.storage.StoredEvent;
 import dev.muster.sharding.storage.StoredState;
+import dev.muster.sharding.storage.TypeStorage;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,6 +57,11 @@ public final class StoredType {
     StoredType(Hosting hosting) {
         this.hosting = hosting;
         this.protocol = hosting.protocol();
+    }
+
+    /** Under which name one of its entities is stored. */
+    public String persistenceIdOf(String id) {
+        return TypeStorage.persistenceIdOf(protocol.name(), id);
     }
 
     /** Whether its entities store events or states. */

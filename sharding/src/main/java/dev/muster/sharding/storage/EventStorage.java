@@ -111,7 +111,7 @@ final class EventStorage implements Storage {
 
     /** Under which name the journal has its events. */
     String persistenceId() {
-        return type.persistenceIdOf(entity.entityId());
+        return TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
     }
 
     /** Under which name the snapshot store has those of the present form. */

@@ -12,7 +12,7 @@ enum SnapshotPlace {
 
     /** The id under which the snapshot store has them. */
     String idOf(String typeName, String entityId) {
-        return typeName + (this == FIRST ? "|" : "#2|") + entityId;
+        return TypeStorage.persistenceIdOf(this == FIRST ? typeName : typeName + "#2", entityId);
     }
 
     SnapshotPlace other() {

@@ -33,7 +33,7 @@ final class StateStorage implements Storage {
         this.entity = entity;
         this.type = type;
         this.store = store;
-        this.persistenceId = type.persistenceIdOf(entity.entityId());
+        this.persistenceId = TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
     }
 
     @Override

@@ -44,8 +44,8 @@ public record TypeStorage(TypeProtocol protocol, Rollout rollout, SnapshotSettin
     }
 
     /** Under which name an entity is stored. */
-    String persistenceIdOf(String entityId) {
-        return protocol.name() + "|" + entityId;
+    public static String persistenceIdOf(String typeName, String entityId) {
+        return typeName + "|" + entityId;
     }
 
     /**
