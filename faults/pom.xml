@@ -16,6 +16,12 @@
   </properties>
 
   <dependencies>
+    <!-- For the command lines of the demo and the simulation, which bring it themselves. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>net.java.dev.jna</groupId>
       <artifactId>jna</artifactId>

@@ -1,5 +1,6 @@
 package dev.muster.samples.demo;
 
+import dev.muster.faults.machine.Arguments;
 import dev.muster.harness.WorkFolder;
 import java.io.IOException;
 import java.io.PrintStream;

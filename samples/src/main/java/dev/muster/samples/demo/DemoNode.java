@@ -1,5 +1,6 @@
 package dev.muster.samples.demo;
 
+import dev.muster.faults.machine.Arguments;
 import dev.muster.harness.Jvm;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;

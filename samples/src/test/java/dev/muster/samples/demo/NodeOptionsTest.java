@@ -3,6 +3,7 @@ package dev.muster.samples.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.faults.machine.Arguments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,15 +1,14 @@
 package dev.muster.simulation.membership;
 
 import dev.muster.faults.FaultPlan;
+import dev.muster.faults.machine.Arguments;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import picocli.CommandLine;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /** What was asked for on the command line. A number that was not given is 0, but the first seed is 1. */
@@ -23,7 +22,6 @@ final class SimOptions {
     @Parameters(arity = "0..1")
     private String subject = "";
 
-    @Option(names = "--plan")
     private Optional<PlanFile> plan = Optional.empty();
 
     private int nodes;
@@ -66,18 +64,7 @@ final class SimOptions {
      * @throws IllegalArgumentException if they are wrong; says how
      */
     static SimOptions parse(String... args) {
-        SimOptions options = new SimOptions();
-        try {
-            new CommandLine(options)
-                    .registerConverter(PlanFile.class, PlanFile::read)
-                    .setOverwrittenOptionsAllowed(true)
-                    .setExpandAtFiles(false)
-                    .parseArgs(args);
-        } catch (ParameterException wrong) {
-            throw wrong.getCause() instanceof IllegalArgumentException ours
-                    ? ours
-                    : new IllegalArgumentException(wrong.getMessage(), wrong);
-        }
+        SimOptions options = Arguments.read(new SimOptions(), args);
         if (!List.of("membership", "formation", "downing").contains(options.subject)) {
             throw new IllegalArgumentException("say what to simulate: membership, formation or downing");
         }
@@ -87,6 +74,11 @@ final class SimOptions {
                     "downing knows --seeds, --seed and --experiment only, not" + options.rest());
         }
         return options;
+    }
+
+    @Option(names = "--plan")
+    void setPlan(String file) {
+        plan = Optional.of(PlanFile.read(file));
     }
 
     @Option(names = "--nodes")

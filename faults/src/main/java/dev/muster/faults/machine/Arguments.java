@@ -1,15 +1,15 @@
-package dev.muster.samples.demo;
+package dev.muster.faults.machine;
 
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** Reads the command line of the demo or of a node. Of a repeated option the last counts. */
-final class Arguments {
+/** Reads the command line of the demo, a node of it or a simulation. Of a repeated option the last counts. Callers bring picocli. */
+public final class Arguments {
     private Arguments() {}
 
     /** As {@link #read}, for a main method: prints the usage if that is asked for, or what is wrong, and exits then. */
-    static <T> T readOrExit(T options, String[] arguments) {
+    public static <T> T readOrExit(T options, String[] arguments) {
         CommandLine.Command command = options.getClass().getAnnotation(CommandLine.Command.class);
         String usage = "usage: " + command.name() + " " + command.customSynopsis()[0];
         if (List.of(arguments).contains("--help")) {
@@ -30,7 +30,7 @@ final class Arguments {
      *
      * @throws IllegalArgumentException if the arguments make no sense; the message says why
      */
-    static <T> T read(T options, String... arguments) {
+    public static <T> T read(T options, String... arguments) {
         try {
             new CommandLine(options)
                     .setExpandAtFiles(false)
