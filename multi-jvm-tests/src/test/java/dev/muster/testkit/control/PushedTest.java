@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.testkit.process.Conductor;
+import dev.muster.testkit.process.Conductors;
 import dev.muster.testkit.process.JvmProcess;
 import dev.muster.testkit.process.Launch;
 import dev.muster.testkit.process.RemoteCallException;
@@ -16,8 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,19 +26,11 @@ class PushedTest {
     Path logs;
 
     private final List<PushedEvent> events = new CopyOnWriteArrayList<>();
-    private Conductor conductor;
+
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
     private record Progress(int step) implements Serializable {}
-
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void events_arrive_in_the_order_pushed_from_the_start_of_the_target_to_its_close() throws Exception {

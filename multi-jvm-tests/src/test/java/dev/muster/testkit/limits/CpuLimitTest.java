@@ -1,5 +1,7 @@
 package dev.muster.testkit.limits;
 
+import dev.muster.testkit.process.Conductors;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,17 +27,10 @@ class CpuLimitTest {
     @TempDir
     Path logs;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void a_process_at_a_tenth_takes_ten_times_as_long_until_the_limit_is_lifted() throws Exception {

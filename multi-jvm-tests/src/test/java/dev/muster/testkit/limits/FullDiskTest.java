@@ -1,5 +1,7 @@
 package dev.muster.testkit.limits;
 
+import dev.muster.testkit.process.Conductors;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,17 +25,10 @@ class FullDiskTest {
     @TempDir
     Path folder;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void a_process_cannot_write_to_a_full_disk_until_it_is_freed() throws Exception {

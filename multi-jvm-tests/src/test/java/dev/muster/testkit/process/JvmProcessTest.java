@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,17 +29,10 @@ class JvmProcessTest {
     @TempDir
     Path logs;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void a_call_runs_in_the_other_process_and_returns_its_result() throws Exception {

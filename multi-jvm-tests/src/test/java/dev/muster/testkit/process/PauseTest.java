@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,17 +24,10 @@ class PauseTest {
     @TempDir
     Path logs;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void every_thread_of_a_paused_process_stands_until_it_is_resumed() throws Exception {

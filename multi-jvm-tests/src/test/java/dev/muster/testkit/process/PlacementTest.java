@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,17 +23,10 @@ class PlacementTest {
     @TempDir
     Path logs;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void what_is_put_into_the_environment_is_there_beside_the_rest() throws Exception {

@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.harness.LogTail;
@@ -27,17 +28,10 @@ class ProcessOutputTest {
     Path logs;
 
     private final List<Line> lines = new CopyOnWriteArrayList<>();
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void each_line_of_both_streams_is_stamped_told_and_in_the_log_in_its_order() throws Exception {

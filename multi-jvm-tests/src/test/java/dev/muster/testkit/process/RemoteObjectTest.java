@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,20 +62,17 @@ class RemoteObjectTest {
     @TempDir
     Path logs;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
+
     private JvmProcess<Tally> process;
     private Counting counting;
 
     @BeforeEach
     void open() throws Exception {
-        conductor = Conductor.open();
         process = conductor.launch("n1", logs.resolve("n1.log"), Tally::new, List.of());
         counting = process.remote(Counting.class, TallyCounting::new, Until.PATIENCE);
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
     }
 
     @Test

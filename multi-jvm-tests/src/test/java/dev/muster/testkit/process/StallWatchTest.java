@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.testkit.control.PushedEvent;
@@ -18,17 +19,10 @@ class StallWatchTest {
     @TempDir
     Path logs;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void a_process_stopped_by_somebody_else_is_seen_while_it_stands_and_in_its_length_after() throws Exception {
@@ -123,15 +117,7 @@ class StallWatchTest {
 
     /** A conductor in a process that the test can stop. */
     static final class Nest implements AutoCloseable {
-        private final Conductor conductor = Nest.opened();
-
-        private static Conductor opened() {
-            try {
-                return Conductor.open();
-            } catch (java.io.IOException failure) {
-                throw new java.io.UncheckedIOException(failure);
-            }
-        }
+        private final Conductor conductor = Conductors.open();
 
         long launch(Path log) throws Exception {
             return conductor.launch("n1", log, Tally::new, List.of()).pid();

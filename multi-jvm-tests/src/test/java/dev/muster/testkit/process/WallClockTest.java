@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,17 +25,10 @@ class WallClockTest {
     @TempDir
     Path folder;
 
-    private Conductor conductor;
+    
+    @AutoClose
+    private final Conductor conductor = Conductors.open();
 
-    @BeforeEach
-    void open() throws Exception {
-        conductor = Conductor.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        conductor.close();
-    }
 
     @Test
     void a_jump_is_in_force_when_the_call_returns_forward_and_back() throws Exception {
