@@ -54,7 +54,7 @@ final class StoredForms {
                 if (!byName.containsKey(name(plain, version))) {
                     throw new IllegalArgumentException(owner + " cannot read version " + version + " of the " + kind
                             + " "
-                            + plain + ", which may be stored; add " + (kind.equals("event") ? "upcast" : "upcastState")
+                            + plain + ", which may be stored; add " + upcastName()
                             + "(...) for it to the constructor, from the record of that time");
                 }
             }
@@ -103,7 +103,11 @@ final class StoredForms {
         return new Encoded(name, new Cbor(WireCodec.encode(form.type(), value, "the earlier " + kind + " " + name)));
     }
 
-    /** Decodes a thing of any form, into its present one. */
+    /**
+     * Decodes a thing of any form, into its present one.
+     *
+     * @throws UnserializableMessage also when an upcast gives null, which would pass for a gap or for a state that was never stored
+     */
     Object decoded(Encoded stored) {
         Form form = byName.get(stored.name());
         if (form == null) {
@@ -114,7 +118,12 @@ final class StoredForms {
         if (value == null) {
             throw new UnserializableMessage(what + " is null");
         }
-        return form.upcast().apply(value);
+        Object present = form.upcast().apply(value);
+        if (present == null) {
+            throw new UnserializableMessage("the " + upcastName() + "(...) from "
+                    + WireNames.readable(form.type().getRawClass()) + " has returned null for " + what);
+        }
+        return present;
     }
 
     /** Whether a stored name is that of the present form of {@code plain}. */
@@ -127,6 +136,10 @@ final class StoredForms {
     JavaType typeOf(String name) {
         Form form = byName.get(name);
         return form == null ? null : form.type();
+    }
+
+    private String upcastName() {
+        return kind.equals("event") ? "upcast" : "upcastState";
     }
 
     private void add(String plain, JavaType type, Function<Object, Object> upcast) {

@@ -69,9 +69,6 @@ public record TypeStorage(TypeProtocol protocol, Rollout rollout, SnapshotSettin
             Use use = protocol.stateForm().useOf(stored.state(), mark == null ? null : mark.toString());
             try {
                 Object state = use == Use.NEVER ? null : protocol.state(stored.state());
-                if (state == null && use != Use.NEVER) {
-                    throw new UnserializableMessage("an upcastState(...) of " + protocol.name() + " has returned null");
-                }
                 return new Found(place, sequenceNr, use, state, stored.ledger());
             } catch (UnserializableMessage failure) {
                 unreadable.accept(failure);
