@@ -12,7 +12,6 @@ import dev.muster.crdt.Sets;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.Slices;
@@ -58,7 +57,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One member of a cluster: entities, replicated data, membership and a small web server, started by one call and closed by
@@ -72,8 +70,6 @@ import org.slf4j.Logger;
  * }</pre>
  */
 public final class Node implements AutoCloseable {
-    private static final Logger log = OneLineLogger.of(Node.class);
-
     private final NodeParts parts;
     private final Closing closing;
     private final Callers callers;
@@ -314,18 +310,9 @@ public final class Node implements AutoCloseable {
         long beginNanos = System.nanoTime();
         Launch launch = planned.checked();
         JoinDeadline deadline = new JoinDeadline(launch.settings().network().joinTimeout());
-        while (true) {
-            try {
-                Node node = open(launch, consumers, setup, pages, deadline);
-                node.startTime = Duration.ofNanos(System.nanoTime() - beginNanos);
-                return node;
-            } catch (JoinDeadline.Dissolved dissolved) {
-                if (deadline.isOver()) {
-                    throw dissolved.failure();
-                }
-                log.info("starts anew, as it {}", dissolved.getMessage());
-            }
-        }
+        Node node = deadline.retrying(() -> open(launch, consumers, setup, pages, deadline));
+        node.startTime = Duration.ofNanos(System.nanoTime() - beginNanos);
+        return node;
     }
 
     private static Node open(
