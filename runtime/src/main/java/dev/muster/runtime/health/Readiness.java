@@ -1,6 +1,5 @@
 package dev.muster.runtime.health;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,11 +30,7 @@ public final class Readiness {
 
     /** What keeps the node from serving; empty if it is ready. A check that throws has failed. */
     public List<Fault> faults() {
-        List<Fault> faults = new ArrayList<>();
-        for (Check check : checks) {
-            check.run().ifPresent(text -> faults.add(new Fault(check.name, text)));
-        }
-        return List.copyOf(faults);
+        return checks.stream().flatMap(check -> check.run().stream()).toList();
     }
 
     /**
@@ -47,11 +42,11 @@ public final class Readiness {
     public record Fault(String check, String detail) {}
 
     private record Check(String name, Supplier<Optional<String>> fault) {
-        Optional<String> run() {
+        Optional<Fault> run() {
             try {
-                return fault.get();
+                return fault.get().map(detail -> new Fault(name, detail));
             } catch (RuntimeException e) {
-                return Optional.of(e.toString());
+                return Optional.of(new Fault(name, e.toString()));
             }
         }
     }

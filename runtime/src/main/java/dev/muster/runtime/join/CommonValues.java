@@ -3,7 +3,6 @@ package dev.muster.runtime.join;
 import com.typesafe.config.Config;
 import dev.muster.membership.downing.CommonSettings;
 import java.util.Collections;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -31,11 +30,9 @@ public record CommonValues(SortedMap<String, String> values) {
 
     /** A key that the other node has with another value. */
     Optional<String> firstDifference(CommonValues other) {
-        for (Map.Entry<String, String> own : values.entrySet()) {
-            if (!own.getValue().equals(other.values.getOrDefault(own.getKey(), own.getValue()))) {
-                return Optional.of(own.getKey());
-            }
-        }
-        return Optional.empty();
+        return values.keySet().stream()
+                .filter(key ->
+                        other.values.containsKey(key) && !other.values.get(key).equals(values.get(key)))
+                .findFirst();
     }
 }

@@ -3,7 +3,6 @@ package dev.muster.runtime.timeline;
 import dev.muster.membership.Subscription;
 import java.time.Clock;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -46,13 +45,7 @@ public final class Timeline {
 
     /** The kept events after {@code sequence}, oldest first; 0 gives all that are kept. */
     public synchronized List<Event> since(long sequence) {
-        List<Event> events = new ArrayList<>();
-        for (Event event : ring) {
-            if (event.sequence() > sequence) {
-                events.add(event);
-            }
-        }
-        return List.copyOf(events);
+        return ring.stream().filter(event -> event.sequence() > sequence).toList();
     }
 
     /** Calls {@code listener} for every event from now on, on the recording thread: it must be quick and must not throw. */

@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -12,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -184,6 +186,33 @@ final class Call {
         } catch (Exception e) {
             log.warn("[{}] [{}] failed", request.method(), request.path(), e);
             return WebResponse.problem(500, "the node could not answer; its log says why");
+        }
+    }
+
+    /** An answer that goes on for only as long as the token of its request is that of the node. Not thread safe. */
+    private static final class GuardedStream extends FilterOutputStream {
+        private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+        private final Token token;
+        private final String authorization;
+        private long checkedNanos = System.nanoTime();
+
+        GuardedStream(OutputStream out, Token token, String authorization) {
+            super(out);
+            this.token = token;
+            this.authorization = authorization;
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            long nowNanos = System.nanoTime();
+            if (nowNanos - checkedNanos > CHECK_NANOS) {
+                if (token.refusal(Optional.of(authorization)).isPresent()) {
+                    throw new IOException("the node has another token now");
+                }
+                checkedNanos = nowNanos;
+            }
+            out.write(bytes, offset, length);
         }
     }
 }

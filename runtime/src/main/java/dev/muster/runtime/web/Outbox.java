@@ -1,7 +1,6 @@
 package dev.muster.runtime.web;
 
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +24,8 @@ final class Outbox {
     /** Adds a frame; a snapshot replaces the waiting one of the same name. */
     void offer(Frame frame) {
         if (frame.kind() == Frame.Kind.SNAPSHOT) {
-            removeOlderSnapshot(frame.name());
+            frames.removeIf(
+                    older -> older.kind() == Frame.Kind.SNAPSHOT && older.name().equals(frame.name()));
         }
         if (frames.size() == capacity) {
             dropOldest();
@@ -60,16 +60,6 @@ final class Outbox {
                 .orElseGet(frames::getFirst);
         frames.removeFirstOccurrence(oldest);
         dropped++;
-    }
-
-    private void removeOlderSnapshot(String name) {
-        for (Iterator<Frame> waiting = frames.iterator(); waiting.hasNext(); ) {
-            Frame frame = waiting.next();
-            if (frame.kind() == Frame.Kind.SNAPSHOT && frame.name().equals(name)) {
-                waiting.remove();
-                return;
-            }
-        }
     }
 
     /** One server-sent event. */

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,7 +120,9 @@ public final class Routes {
     /** The first route for the path and method; if only other methods fit, they are in {@code allowed}. */
     Match match(String method, String rawPath) {
         String wanted = method.equals("HEAD") ? "GET" : method;
-        List<String> segments = segments(rawPath);
+        // Decoded only after the split, so that an escaped slash stays inside its segment.
+        List<String> segments =
+                Stream.of(rawPath.split("/", -1)).map(Routes::decoded).toList();
         List<String> allowed = new ArrayList<>();
         for (Route route : routes) {
             Optional<Map<String, String>> parameters = route.parameters(segments);
@@ -131,15 +134,6 @@ public final class Routes {
             }
         }
         return new Match(null, Map.of(), allowed);
-    }
-
-    /** Decoded only after the split, so that an escaped slash stays inside its segment. */
-    private static List<String> segments(String rawPath) {
-        List<String> segments = new ArrayList<>();
-        for (String raw : rawPath.split("/", -1)) {
-            segments.add(decoded(raw));
-        }
-        return segments;
     }
 
     /** A path, or a part of one, without its percent escapes. */
