@@ -2,6 +2,8 @@ package dev.muster.crdt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.crdt.StoreValues.SlotCounter;
+import dev.muster.crdt.StoreValues.SlotSet;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Settled;

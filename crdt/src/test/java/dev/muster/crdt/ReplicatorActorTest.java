@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.crdt.StoreValues.SlotSet;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Store;

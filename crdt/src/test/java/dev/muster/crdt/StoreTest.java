@@ -3,6 +3,10 @@ package dev.muster.crdt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.crdt.StoreValues.SlotCounter;
+import dev.muster.crdt.StoreValues.SlotMultiRegister;
+import dev.muster.crdt.StoreValues.SlotRegister;
+import dev.muster.crdt.StoreValues.SlotSet;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.HybridTime;
