@@ -112,14 +112,12 @@ public final class CassandraJournal extends AsyncWriteJournal {
             String persistenceId, long fromSequenceNr, long deletedTo) {
         return deletedTo < fromSequenceNr
                 ? CompletableFuture.completedFuture(true)
-                : session.bind(SNAPSHOT, persistenceId, deletedTo)
-                        .thenCompose(session::execute)
-                        .thenApply(rows -> {
-                            if (rows.one() != null) {
-                                throw new OutdatedSnapshotException(persistenceId, fromSequenceNr, deletedTo);
-                            }
-                            return true;
-                        });
+                : session.execute(SNAPSHOT, persistenceId, deletedTo).thenApply(rows -> {
+                    if (rows.one() != null) {
+                        throw new OutdatedSnapshotException(persistenceId, fromSequenceNr, deletedTo);
+                    }
+                    return true;
+                });
     }
 
     private CompletableFuture<Boolean> write(OwnLog own, List<EncodedEvent> events) {

@@ -39,9 +39,7 @@ final class CassandraPartitions implements Partitions {
 
     @Override
     public CompletableFuture<Head> read(Place place) {
-        return session.bind(HEAD, place.persistenceId(), place.number())
-                .thenCompose(session::execute)
-                .thenApply(CassandraPartitions::head);
+        return session.execute(HEAD, place.persistenceId(), place.number()).thenApply(CassandraPartitions::head);
     }
 
     @Override
@@ -92,11 +90,10 @@ final class CassandraPartitions implements Partitions {
 
     @Override
     public CompletableFuture<Long> lastEvent(Place place) {
-        return session.bind(
+        return session.execute(
                         "SELECT sequence_nr FROM ${keyspace}.event" + PLACE + " ORDER BY sequence_nr DESC LIMIT 1",
                         place.persistenceId(),
                         place.number())
-                .thenCompose(session::execute)
                 .thenApply(rows -> {
                     Row last = rows.one();
                     return last == null ? 0 : last.getLong(0);
@@ -105,12 +102,11 @@ final class CassandraPartitions implements Partitions {
 
     @Override
     public CompletableFuture<Boolean> erase(Place place, long toSequenceNr) {
-        return session.bind(
+        return session.execute(
                         "DELETE FROM ${keyspace}.event" + PLACE + " AND sequence_nr <= ?",
                         place.persistenceId(),
                         place.number(),
                         toSequenceNr)
-                .thenCompose(session::execute)
                 .thenApply(AsyncResultSet::wasApplied);
     }
 

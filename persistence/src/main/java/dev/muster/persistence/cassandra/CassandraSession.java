@@ -78,6 +78,11 @@ final class CassandraSession implements Extension {
         return run(statement.setIdempotent(true));
     }
 
+    /** The same for a statement with these values. */
+    CompletableFuture<AsyncResultSet> execute(String cql, @Nullable Object... values) {
+        return bind(cql, values).thenCompose(this::execute);
+    }
+
     /** Runs a query for what may be large, and so take longer than all others. */
     CompletableFuture<AsyncResultSet> read(Statement<?> query) {
         return run(query.setIdempotent(true), DriverSettings.READS);

@@ -55,12 +55,8 @@ public final class CassandraSnapshotStore extends SnapshotStore {
         List<@Nullable Object> values =
                 new ArrayList<>(List.of(metadata.persistenceId(), metadata.sequenceNr(), metadata.timestamp()));
         EncodedColumns.add(values, Encoded.of(serialization, snapshot));
-        EncodedColumns.add(
-                values,
-                metadata.metadata().isEmpty()
-                        ? Encoded.ABSENT
-                        : Encoded.of(serialization, metadata.metadata().get()));
-        return Stages.doneForPekko(session.bind(SAVE, values.toArray()).thenCompose(session::execute));
+        EncodedColumns.add(values, Encoded.ofMetadata(serialization, metadata.metadata()));
+        return Stages.doneForPekko(session.execute(SAVE, values.toArray()));
     }
 
     @Override
@@ -99,15 +95,12 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     private CompletableFuture<Boolean> delete(String persistenceId, SnapshotSelectionCriteria criteria) {
         boolean isOfAnyTime = criteria.minTimestamp() <= 0 && criteria.maxTimestamp() == Long.MAX_VALUE;
         return isOfAnyTime
-                ? session.bind(DELETE, range(persistenceId, criteria))
-                        .thenCompose(session::execute)
-                        .thenApply(AsyncResultSet::wasApplied)
+                ? session.execute(DELETE, range(persistenceId, criteria)).thenApply(AsyncResultSet::wasApplied)
                 : deleteAtTime(persistenceId, criteria);
     }
 
     private CompletableFuture<Boolean> deleteAtTime(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return session.bind(TIMES, range(persistenceId, criteria))
-                .thenCompose(session::execute)
+        return session.execute(TIMES, range(persistenceId, criteria))
                 .thenCompose(page -> deleteIn(page, persistenceId, criteria));
     }
 
@@ -117,8 +110,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
         for (Row row : page.currentPage()) {
             if (isAtTime(row, criteria)) {
                 long sequenceNr = row.getLong("sequence_nr");
-                deleted = deleted.thenCompose(before -> session.bind(DELETE, persistenceId, sequenceNr, sequenceNr))
-                        .thenCompose(session::execute);
+                deleted = deleted.thenCompose(before -> session.execute(DELETE, persistenceId, sequenceNr, sequenceNr));
             }
         }
         return deleted.thenCompose(all -> page.hasMorePages()

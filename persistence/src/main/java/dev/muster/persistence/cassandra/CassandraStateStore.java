@@ -80,7 +80,7 @@ public final class CassandraStateStore extends StateStorePlugin {
 
     @Override
     protected CompletableFuture<?> delete(String persistenceId) {
-        return session.bind(READ, persistenceId).thenCompose(session::execute).thenCompose(rows -> {
+        return session.execute(READ, persistenceId).thenCompose(rows -> {
             Row row = rows.one();
             long last = row == null ? 0 : guard(row).revision();
             return write(persistenceId, last + 1, Encoded.ABSENT);

@@ -46,8 +46,7 @@ final class EventIndexTables implements EventIndex {
     public CompletableFuture<Boolean> tell(Told told) {
         String id = told.persistenceId();
         int group = Slices.of(id) / SLICES_PER_GROUP;
-        return session.bind(TELL, told.type(), told.second(), group, id, told.first(), told.last())
-                .thenCompose(session::execute)
+        return session.execute(TELL, told.type(), told.second(), group, id, told.first(), told.last())
                 .thenCombine(tellSecond(told.type(), told.second()), (one, other) -> true);
     }
 
@@ -55,8 +54,7 @@ final class EventIndexTables implements EventIndex {
         if (toldSeconds.getOrDefault(type, 0L) == second) {
             return completedFuture(true);
         }
-        return session.bind(TELL_SECOND, type, second / SECONDS_PER_DAY, second)
-                .thenCompose(session::execute)
+        return session.execute(TELL_SECOND, type, second / SECONDS_PER_DAY, second)
                 .thenApply(told -> {
                     toldSeconds.put(type, second);
                     return true;
@@ -66,7 +64,7 @@ final class EventIndexTables implements EventIndex {
     /** Nothing was stored before the tables were made. */
     @Override
     public CompletableFuture<Long> closed(String type) {
-        return session.bind(CLOSED, type).thenCompose(session::execute).thenCombine(session.store(), (rows, store) -> {
+        return session.execute(CLOSED, type).thenCombine(session.store(), (rows, store) -> {
             Row row = rows.one();
             return row == null ? store.madeSecond() - 1 : row.getLong(0);
         });
@@ -74,21 +72,17 @@ final class EventIndexTables implements EventIndex {
 
     @Override
     public CompletableFuture<Boolean> close(String type, long second) {
-        return session.bind(CLOSE, second * MICROS_PER_SECOND, second, type)
-                .thenCompose(session::execute)
-                .thenApply(AsyncResultSet::wasApplied);
+        return session.execute(CLOSE, second * MICROS_PER_SECOND, second, type).thenApply(AsyncResultSet::wasApplied);
     }
 
     @Override
     public CompletableFuture<Second> nextSecond(String type, long from, long to) {
         long day = from / SECONDS_PER_DAY;
         long last = Math.min(to, (day + 1) * SECONDS_PER_DAY - 1);
-        return session.bind(NEXT_SECOND, type, day, from, last)
-                .thenCompose(session::execute)
-                .thenApply(rows -> {
-                    Row found = rows.one();
-                    return found == null ? new Second(false, last + 1) : new Second(true, found.getLong(0));
-                });
+        return session.execute(NEXT_SECOND, type, day, from, last).thenApply(rows -> {
+            Row found = rows.one();
+            return found == null ? new Second(false, last + 1) : new Second(true, found.getLong(0));
+        });
     }
 
     @Override
@@ -98,8 +92,7 @@ final class EventIndexTables implements EventIndex {
         int lastGroup = slices.last() / SLICES_PER_GROUP;
         for (int group = slices.first() / SLICES_PER_GROUP; group <= lastGroup; group++) {
             int current = group;
-            read = read.thenCompose(before -> session.bind(TOLD, type, second, current))
-                    .thenCompose(session::execute)
+            read = read.thenCompose(before -> session.execute(TOLD, type, second, current))
                     .thenCompose(page -> collect(page, slices, second, all));
         }
         return read.thenApply(done -> {

@@ -6,6 +6,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 import org.jspecify.annotations.Nullable;
+import scala.Option;
 
 /** A value as Pekko's serialization wrote it: three columns. */
 @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -19,6 +20,11 @@ public record Encoded(
         Serializer serializer = serialization.findSerializerFor(value);
         byte[] bytes = serialization.serialize(value).get();
         return new Encoded(serializer.identifier(), Serializers.manifestFor(serializer, value), bytes);
+    }
+
+    /** The same for the metadata of an event or a snapshot, which mostly has none. */
+    public static Encoded ofMetadata(Serialization serialization, Option<Object> metadata) {
+        return metadata.isEmpty() ? ABSENT : of(serialization, metadata.get());
     }
 
     /** Decodes the value in three columns, the first of which is given; null if it is absent. */

@@ -2,7 +2,6 @@ package dev.muster.persistence.plugin;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
@@ -24,11 +23,8 @@ public record EncodedEvent(PersistentRepr event, Encoded payload, Encoded metada
 
     private static EncodedEvent of(PersistentRepr event, Serialization serialization) {
         Object payload = event.payload() instanceof Tagged tagged ? tagged.payload() : event.payload();
-        Optional<Object> metadata = Optional.ofNullable(event.metadata().getOrElse(() -> null));
         return new EncodedEvent(
-                event,
-                Encoded.of(serialization, payload),
-                metadata.map(value -> Encoded.of(serialization, value)).orElse(Encoded.ABSENT));
+                event, Encoded.of(serialization, payload), Encoded.ofMetadata(serialization, event.metadata()));
     }
 
     /** The same with another time. */

@@ -49,8 +49,6 @@ final class EarlierEvents {
                     INSERT INTO entity (persistence_id, slice, epoch)
                     VALUES (?1, ?2, coalesce((SELECT epoch FROM fence WHERE persistence_id = ?1), 0))""", id, Slices.of(id));
         }
-        for (String statement : TAKE_OVER) {
-            statements.execute(statement);
-        }
+        statements.executeAll(TAKE_OVER);
     }
 }

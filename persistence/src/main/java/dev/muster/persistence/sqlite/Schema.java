@@ -76,14 +76,6 @@ final class Schema {
 
     private Schema() {}
 
-    /** The identity that the file was given when it was created. */
-    static String identity(Statements statements) throws SQLException {
-        try (ResultSet row = statements.query("SELECT identity FROM store")) {
-            row.next();
-            return row.getString(1);
-        }
-    }
-
     /** Refuses a file of another application or of a newer version. */
     static void requireOurs(Statements statements) throws SQLException {
         version(statements);
@@ -139,7 +131,7 @@ final class Schema {
 
     private static void migrate(Statements statements, int from) throws SQLException {
         if (from < 1) {
-            executeAll(statements, FIRST_TABLES);
+            statements.executeAll(FIRST_TABLES);
             statements.execute("INSERT INTO store (identity) VALUES (lower(hex(randomblob(16))))");
             statements.execute("PRAGMA application_id = " + APPLICATION_ID);
         }
@@ -154,17 +146,11 @@ final class Schema {
 
     private static void startLog(Statements statements, int from) throws SQLException {
         if (from == 0) {
-            executeAll(statements, LOG);
+            statements.executeAll(LOG);
         } else {
             EarlierEvents.setAside(statements);
-            executeAll(statements, LOG);
+            statements.executeAll(LOG);
             EarlierEvents.takeOver(statements);
-        }
-    }
-
-    private static void executeAll(Statements statements, List<String> definitions) throws SQLException {
-        for (String definition : definitions) {
-            statements.execute(definition);
         }
     }
 }

@@ -16,12 +16,6 @@ import org.slf4j.Logger;
 
 /** A few threads that read one file, each read on a connection of its own. In WAL mode they do not wait for writers. */
 final class SqliteReaders implements AutoCloseable {
-    /** Something to read. */
-    @FunctionalInterface
-    interface Read<T extends @Nullable Object> {
-        T run(Statements statements) throws SQLException;
-    }
-
     private static final Logger LOG = OneLineLogger.of(SqliteReaders.class);
     private static final int LONGEST_QUEUE = 100_000;
     private static final long IDLE_SECONDS = 10;
@@ -54,7 +48,7 @@ final class SqliteReaders implements AutoCloseable {
     }
 
     /** Reads on one of the threads; the future fails at once if too many reads wait or the readers are closed. */
-    <T extends @Nullable Object> CompletableFuture<T> submit(Read<T> read) {
+    <T extends @Nullable Object> CompletableFuture<T> submit(Statements.Work<T> read) {
         CompletableFuture<T> future = new CompletableFuture<>();
         try {
             threads.execute(() -> run(read, future));
@@ -81,7 +75,7 @@ final class SqliteReaders implements AutoCloseable {
         }
     }
 
-    private <T extends @Nullable Object> void run(Read<T> read, CompletableFuture<T> future) {
+    private <T extends @Nullable Object> void run(Statements.Work<T> read, CompletableFuture<T> future) {
         Statements statements = null;
         try {
             statements = takeIdle();

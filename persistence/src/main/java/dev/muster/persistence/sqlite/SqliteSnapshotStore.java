@@ -45,9 +45,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
         Encoded payload = Encoded.of(serialization, snapshot);
-        Encoded extra = metadata.metadata().isEmpty()
-                ? Encoded.ABSENT
-                : Encoded.of(serialization, metadata.metadata().get());
+        Encoded extra = Encoded.ofMetadata(serialization, metadata.metadata());
         return write(statements -> statements.update(
                 "INSERT OR REPLACE INTO snapshot VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
                 metadata.persistenceId(),
@@ -105,7 +103,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
         return SelectedSnapshot.create(extra == null ? metadata : metadata.withMetadata(extra), snapshot);
     }
 
-    private Future<@Nullable Void> write(SqliteWriter.Work<Integer> work) {
+    private Future<@Nullable Void> write(Statements.Work<Integer> work) {
         return Stages.doneForPekko(store.write(work));
     }
 }

@@ -66,11 +66,11 @@ public final class SqliteStore implements AutoCloseable {
         }
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> write(SqliteWriter.Work<T> work) {
+    <T extends @Nullable Object> CompletableFuture<T> write(Statements.Work<T> work) {
         return writer.submit(work);
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> read(SqliteReaders.Read<T> read) {
+    <T extends @Nullable Object> CompletableFuture<T> read(Statements.Work<T> read) {
         return readers.submit(read);
     }
 

@@ -25,12 +25,6 @@ import org.slf4j.Logger;
  * however many wait before it or with it.
  */
 final class SqliteWriter implements AutoCloseable {
-    /** Something to write; may run twice, and then nothing of the first run is kept. */
-    @FunctionalInterface
-    interface Work<T extends @Nullable Object> {
-        T run(Statements statements) throws SQLException;
-    }
-
     private static final Logger LOG = OneLineLogger.of(SqliteWriter.class);
     private static final Task<?> LAST = new Task<>(statements -> "closed");
     private static final Duration BETWEEN_PROBES = Duration.ofSeconds(1);
@@ -61,8 +55,8 @@ final class SqliteWriter implements AutoCloseable {
         thread.start();
     }
 
-    /** Queues work; the future fails at once if the queue is full or the writer is closed. */
-    <T extends @Nullable Object> CompletableFuture<T> submit(Work<T> work) {
+    /** Queues work, which may run twice; nothing of the first run is kept then. The future fails at once if the queue is full or the writer is closed. */
+    <T extends @Nullable Object> CompletableFuture<T> submit(Statements.Work<T> work) {
         Task<T> task = new Task<>(work);
         synchronized (this) {
             if (isClosed) {
@@ -237,13 +231,13 @@ final class SqliteWriter implements AutoCloseable {
     }
 
     private static final class Task<T extends @Nullable Object> {
-        private final Work<T> work;
+        private final Statements.Work<T> work;
         private final long queuedNanos = System.nanoTime();
         private final CompletableFuture<T> future = new CompletableFuture<>();
         private @Nullable T result;
         private @Nullable Throwable failure;
 
-        Task(Work<T> work) {
+        Task(Statements.Work<T> work) {
             this.work = work;
         }
 

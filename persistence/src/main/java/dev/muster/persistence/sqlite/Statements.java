@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,12 @@ public final class Statements implements AutoCloseable {
     private final Map<String, PreparedStatement> prepared = new HashMap<>();
     /** The last number given to an event, in a transaction that has given any; otherwise 0. */
     private long ordinal;
+
+    /** Something to read or to write. */
+    @FunctionalInterface
+    interface Work<T extends @Nullable Object> {
+        T run(Statements statements) throws SQLException;
+    }
 
     private Statements(SqliteSettings settings, SQLiteConnection connection) {
         this.settings = settings;
@@ -105,6 +112,13 @@ public final class Statements implements AutoCloseable {
         prepare(sql).execute();
     }
 
+    /** Runs several, in their order. */
+    void executeAll(List<String> all) throws SQLException {
+        for (String sql : all) {
+            execute(sql);
+        }
+    }
+
     /** Runs a statement that changes rows, and says how many. */
     int update(String sql, @Nullable Object... values) throws SQLException {
         return bind(sql, values).executeUpdate();
@@ -124,7 +138,10 @@ public final class Statements implements AutoCloseable {
 
     /** The identity that the file was given when it was created: tells one store from another, whatever its path. */
     public String identity() throws SQLException {
-        return Schema.identity(this);
+        try (ResultSet row = query("SELECT identity FROM store")) {
+            row.next();
+            return row.getString(1);
+        }
     }
 
     @Override
