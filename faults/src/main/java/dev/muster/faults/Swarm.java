@@ -135,12 +135,9 @@ final class Swarm {
     }
 
     /** Two sides of any size, each at least 1. */
-    private static List<List<String>> split(List<String> all, int at) {
-        return List.of(all.subList(0, at), all.subList(at, all.size()));
-    }
-
     private List<List<String>> sides(List<String> all) {
-        return split(all, 1 + below(all.size() - 1));
+        int at = 1 + below(all.size() - 1);
+        return List.of(all.subList(0, at), all.subList(at, all.size()));
     }
 
     private List<String> shuffled() {

@@ -1,8 +1,9 @@
 package dev.muster.faults.machine;
 
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/** Waits for threads that have been told to end. */
+/** The end of threads and sockets. */
 public final class Ending {
     private Ending() {}
 
@@ -26,5 +27,16 @@ public final class Ending {
             Thread.currentThread().interrupt();
         }
         return !thread.isAlive();
+    }
+
+    /** Closes what may be broken already, or may never have been opened. */
+    public static void closeQuietly(@Nullable AutoCloseable what) {
+        try {
+            if (what != null) {
+                what.close();
+            }
+        } catch (Exception alreadyBroken) {
+            // it is gone either way
+        }
     }
 }

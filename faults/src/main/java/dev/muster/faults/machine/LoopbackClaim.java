@@ -38,10 +38,6 @@ public final class LoopbackClaim implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            socket.close();
-        } catch (IOException alreadyBroken) {
-            // nobody listens either way
-        }
+        Ending.closeQuietly(socket);
     }
 }

@@ -20,6 +20,9 @@ final class Descriptors implements AutoCloseable {
     private List<Port> ports = new ArrayList<>();
     private ByteBuffer entries = LibC.buffer(ENTRY_BYTES);
 
+    /** Where the switch meets a node. */
+    record Port(String node, TunDevice device) {}
+
     Descriptors() {
         watch(List.of());
     }

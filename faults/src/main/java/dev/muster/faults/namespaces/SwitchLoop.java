@@ -1,6 +1,7 @@
 package dev.muster.faults.namespaces;
 
 import dev.muster.faults.machine.Ending;
+import dev.muster.faults.namespaces.Descriptors.Port;
 import dev.muster.faults.packet.Delivery;
 import dev.muster.faults.packet.PacketSwitch;
 import java.util.ArrayList;

@@ -1,5 +1,10 @@
 package dev.muster.faults.nftables;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+
 /**
  * A block of 256 loopback addresses, {@code 127.A.B.0/24} with A from 64 to 191, so that it is neither where people put
  * services (127.0.0.x) nor where a resolver listens (127.0.0.53).
@@ -8,6 +13,8 @@ package dev.muster.faults.nftables;
  */
 record Block(int number) {
     private static final int COUNT = 128 * 256;
+    private static final int FIRST_PORT = 25_520;
+    private static final int PORTS = 100;
 
     /** Where a process looks first, so that concurrent ones hardly meet. */
     static Block of(long pid) {
@@ -22,6 +29,32 @@ record Block(int number) {
     /** Address number {@code last} of the block, 1 to 254. */
     String address(int last) {
         return prefix() + last;
+    }
+
+    /**
+     * A port for the nodes of this block.
+     *
+     * @throws IOException if none of those tried is free
+     */
+    int freePort() throws IOException {
+        for (int port = FIRST_PORT; port < FIRST_PORT + PORTS; port++) {
+            if (isFree(address(1), port)) {
+                return port;
+            }
+        }
+        throw new IOException(
+                "no port from " + FIRST_PORT + " to " + (FIRST_PORT + PORTS - 1) + " is free at " + address(1));
+    }
+
+    /** Whether a program could listen there now. */
+    static boolean isFree(String address, int port) {
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getByName(address), port));
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** As in a rule. */

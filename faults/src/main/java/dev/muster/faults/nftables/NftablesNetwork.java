@@ -96,7 +96,7 @@ public final class NftablesNetwork implements FaultyNetwork {
     private static NftablesNetwork open(Tables tables, ClaimedBlock place) throws IOException {
         String table = Tables.name(ProcessHandle.current().pid(), SERIAL.incrementAndGet());
         Rules rules = new Rules(table, place.block());
-        int port = LoopbackPorts.free(rules.block());
+        int port = rules.block().freePort();
         Optional<String> noDuplication = tables.cannotDuplicate();
         LastWill will = tables.willToDelete(table);
         try {
@@ -147,7 +147,7 @@ public final class NftablesNetwork implements FaultyNetwork {
         while (lastNumber < MOST_NODES) {
             lastNumber++;
             String address = rules.block().address(lastNumber);
-            if (LoopbackPorts.isFree(address, port)) {
+            if (Block.isFree(address, port)) {
                 return new Rules.End(lastNumber, address);
             }
         }

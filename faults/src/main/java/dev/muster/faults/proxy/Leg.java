@@ -1,5 +1,6 @@
 package dev.muster.faults.proxy;
 
+import dev.muster.faults.machine.Ending;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
@@ -61,11 +62,7 @@ final class Leg {
 
     void close() {
         isGone = true;
-        try {
-            channel.close();
-        } catch (IOException alreadyBroken) {
-            // it is gone either way
-        }
+        Ending.closeQuietly(channel);
     }
 
     /** Ends it so that its peer sees a reset. */

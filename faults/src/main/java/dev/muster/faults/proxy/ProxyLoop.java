@@ -101,7 +101,7 @@ final class ProxyLoop implements AutoCloseable {
     }
 
     private synchronized void closeSelector() {
-        close(selector);
+        Ending.closeQuietly(selector);
     }
 
     private static <T> void answer(Callable<T> task, CompletableFuture<T> result) {
@@ -224,7 +224,7 @@ final class ProxyLoop implements AutoCloseable {
             // The opener has gone already, or there are too many open files: the second would come again at once.
             lastProblem = "cannot accept: " + failure;
             acceptAgainNanos = nowNanos + ACCEPT_AGAIN_NANOS;
-            close(accepted);
+            Ending.closeQuietly(accepted);
         }
     }
 
@@ -243,21 +243,11 @@ final class ProxyLoop implements AutoCloseable {
     private void end() {
         isClosed = true;
         relays.forEach(Relay::reset);
-        gates.forEach(gate -> close(gate.channel()));
+        gates.forEach(gate -> Ending.closeQuietly(gate.channel()));
         flush();
         closeSelector();
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
-        }
-    }
-
-    private static void close(@Nullable AutoCloseable what) {
-        try {
-            if (what != null) {
-                what.close();
-            }
-        } catch (Exception alreadyBroken) {
-            // it is gone either way
         }
     }
 

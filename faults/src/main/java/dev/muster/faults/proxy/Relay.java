@@ -1,5 +1,7 @@
 package dev.muster.faults.proxy;
 
+import dev.muster.faults.machine.Ending;
+import dev.muster.faults.proxy.Switchboard.Route;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -143,7 +145,7 @@ final class Relay {
     private void refuse(@Nullable SocketChannel channel, long nowNanos) {
         if (listener == null) {
             reset();
-            closeQuietly(channel);
+            Ending.closeQuietly(channel);
         } else {
             stage = Stage.OPEN;
             lose(listener, nowNanos);
@@ -197,16 +199,6 @@ final class Relay {
     /** How long until time alone lets something go on; {@link Long#MAX_VALUE} = never. */
     long nanosToNext(long nowNanos) {
         return stage == Stage.OPEN ? Math.min(there.nanosToNext(nowNanos), back.nanosToNext(nowNanos)) : Long.MAX_VALUE;
-    }
-
-    private static void closeQuietly(@Nullable SocketChannel channel) {
-        try {
-            if (channel != null) {
-                channel.close();
-            }
-        } catch (IOException alreadyBroken) {
-            // nobody uses it
-        }
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Who is who, and what holds between whom. Not thread safe: the thread of the proxy owns it. */
 final class Switchboard {
@@ -21,6 +22,25 @@ final class Switchboard {
      * @param real where it listens itself
      */
     record Place(String name, InetSocketAddress known, InetSocketAddress real) {}
+
+    /**
+     * Where a connection leads.
+     *
+     * @param there the direction of what its opener sends
+     * @param back the direction of the answers
+     * @param target where the node listens that the opener wants
+     * @param source from where the proxy connects to it, so that the node sees who it is; null where the opener is no node
+     */
+    record Route(
+            Link there,
+            Link back,
+            InetSocketAddress target,
+            @Nullable InetAddress source) {
+        /** Whether what asks for a connection would not arrive; the answer without content passes a cut of its direction alone. */
+        boolean isCut() {
+            return there.faults().isCut();
+        }
+    }
 
     private final long seed;
     private final Map<InetAddress, Place> places = new HashMap<>();
