@@ -2,7 +2,6 @@ package dev.muster.testkit;
 
 import dev.muster.faults.FaultKind;
 import dev.muster.harness.LogTail;
-import dev.muster.membership.Member;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.control.RefusedCallException;
 import dev.muster.testkit.process.CallTimeoutException;
@@ -140,15 +139,7 @@ public final class ClusterNode {
     }
 
     List<String> members(Duration timeout) {
-        return call(
-                node -> node.membership().members().stream()
-                        .map(ClusterNode::describe)
-                        .toList(),
-                timeout);
-    }
-
-    private static String describe(Member member) {
-        return member.node().address() + " " + member.status() + (member.isReachable() ? "" : " unreachable");
+        return call(node -> View.of(node.membership()).lines(), timeout);
     }
 
     /** The newest view that its present JVM has pushed; empty before the first, soon after its start. Does not ask it. */

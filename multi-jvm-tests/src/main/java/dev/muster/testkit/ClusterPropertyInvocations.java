@@ -38,7 +38,8 @@ final class ClusterPropertyInvocations implements TestTemplateInvocationContextP
         return runs;
     }
 
-    private static TestTemplateInvocationContext named(String name) {
+    /** A run that JUnit shows under this name. */
+    static TestTemplateInvocationContext named(String name) {
         return new TestTemplateInvocationContext() {
             @Override
             public String getDisplayName(int run) {

@@ -31,15 +31,6 @@ final class EveryNetworkInvocations implements TestTemplateInvocationContextProv
             throw new IllegalStateException("@EveryNetwork on " + context.getRequiredTestMethod()
                     + " needs a fault of links in @ClusterTest(faults = ...): without one all run on plain loopback");
         }
-        return modes(test).stream().map(EveryNetworkInvocations::named);
-    }
-
-    private static TestTemplateInvocationContext named(NetworkMode mode) {
-        return new TestTemplateInvocationContext() {
-            @Override
-            public String getDisplayName(int run) {
-                return NetworkChoice.describe(mode);
-            }
-        };
+        return modes(test).stream().map(NetworkChoice::describe).map(ClusterPropertyInvocations::named);
     }
 }

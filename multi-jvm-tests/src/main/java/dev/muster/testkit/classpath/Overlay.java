@@ -59,7 +59,7 @@ public record Overlay(List<Path> jars, List<Class<?>> replaced) {
         return new Overlay(jars, List.of());
     }
 
-    private static List<Path> filesIn(Path place) throws IOException {
+    static List<Path> filesIn(Path place) throws IOException {
         try (Stream<Path> walk = Files.walk(place)) {
             return walk.filter(Files::isRegularFile).sorted().toList();
         }

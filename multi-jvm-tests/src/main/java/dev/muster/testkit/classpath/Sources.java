@@ -1,12 +1,12 @@
 package dev.muster.testkit.classpath;
 
+import dev.muster.harness.WorkFolder;
 import java.io.File;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,10 +26,10 @@ record Sources(List<Path> folders) {
         try {
             List<Path> sources = new ArrayList<>();
             for (Path folder : folders) {
-                for (Path file : contentOf(folder)) {
+                for (Path file : Overlay.filesIn(folder)) {
                     if (file.toString().endsWith(".java")) {
                         sources.add(file);
-                    } else if (Files.isRegularFile(file)) {
+                    } else {
                         Path copy = classes.resolve(folder.relativize(file).toString());
                         Files.createDirectories(copy.getParent());
                         Files.copy(file, copy);
@@ -39,7 +39,7 @@ record Sources(List<Path> folders) {
             compile(sources, others, classes);
             return FolderJar.of(classes, cache).orElseThrow();
         } finally {
-            delete(classes);
+            WorkFolder.delete(classes);
         }
     }
 
@@ -68,18 +68,6 @@ record Sources(List<Path> folders) {
             if (!isCompiled) {
                 throw new IllegalArgumentException("sources must compile against the test's class path:\n" + messages);
             }
-        }
-    }
-
-    private static List<Path> contentOf(Path folder) throws IOException {
-        try (Stream<Path> walk = Files.walk(folder)) {
-            return walk.sorted(Comparator.reverseOrder()).toList();
-        }
-    }
-
-    private static void delete(Path folder) throws IOException {
-        for (Path path : contentOf(folder)) {
-            Files.delete(path);
         }
     }
 }

@@ -123,18 +123,6 @@ public final class Conductor implements AutoCloseable {
         return turns;
     }
 
-    /** As {@link #launch(Launch, TargetStart)}, beside this JVM. */
-    public <T extends AutoCloseable> JvmProcess<T> launch(
-            String name, Path log, TargetStart<T> start, List<String> flags) throws InterruptedException, IOException {
-        return launch(Launch.of(name, log).withFlags(flags), start);
-    }
-
-    /** As {@link #boot(Launch)}, beside this JVM. */
-    public <T extends AutoCloseable> JvmProcess<T> boot(String name, Path log, List<String> flags)
-            throws InterruptedException, IOException {
-        return boot(Launch.of(name, log).withFlags(flags));
-    }
-
     private <T extends AutoCloseable> JvmProcess<T> fork(Launch launch) throws IOException {
         forks.readLock().lock();
         try {

@@ -33,60 +33,48 @@ public final class StallWatch implements AutoCloseable {
         return new Ticker.Listener() {
             @Override
             public void beat(long nowNanos) {
-                synchronized (stalls) {
+                synchronized (StallWatch.this) {
                     stalls.beat(source, nowNanos);
                 }
             }
 
             @Override
             public void stalled(long fromNanos, long lengthNanos) {
-                synchronized (stalls) {
+                synchronized (StallWatch.this) {
                     stalls.stalled(source, fromNanos, lengthNanos);
                 }
             }
         };
     }
 
-    public void ended(String source) {
-        synchronized (stalls) {
-            stalls.ended(source, System.nanoTime());
-        }
+    public synchronized void ended(String source) {
+        stalls.ended(source, System.nanoTime());
     }
 
-    public void injectionBegins(String source) {
-        synchronized (stalls) {
-            stalls.injectionBegins(source, System.nanoTime());
-        }
+    public synchronized void injectionBegins(String source) {
+        stalls.injectionBegins(source, System.nanoTime());
     }
 
-    public void injectionEnds(String source) {
-        synchronized (stalls) {
-            stalls.injectionEnds(source, System.nanoTime());
-        }
+    public synchronized void injectionEnds(String source) {
+        stalls.injectionEnds(source, System.nanoTime());
     }
 
     /**
      * By how much a deadline that began at {@code sinceNanos} is to be moved, as of now: how long since then at least one
      * source stood still.
      */
-    public Duration stretch(long sinceNanos) {
-        synchronized (stalls) {
-            return Duration.ofNanos(stalls.stretchNanos(sinceNanos, System.nanoTime()));
-        }
+    public synchronized Duration stretch(long sinceNanos) {
+        return Duration.ofNanos(stalls.stretchNanos(sinceNanos, System.nanoTime()));
     }
 
     /** The longest stall since {@code sinceNanos}, one that is not over included. */
-    public Optional<Stall> worst(long sinceNanos) {
-        synchronized (stalls) {
-            return stalls.worstUninjected(sinceNanos, System.nanoTime());
-        }
+    public synchronized Optional<Stall> worst(long sinceNanos) {
+        return stalls.worstUninjected(sinceNanos, System.nanoTime());
     }
 
     /** All stalls since {@code sinceNanos}, in the order of their beginnings. */
-    public List<Stall> all(long sinceNanos) {
-        synchronized (stalls) {
-            return stalls.uninjected(sinceNanos, System.nanoTime());
-        }
+    public synchronized List<Stall> all(long sinceNanos) {
+        return stalls.uninjected(sinceNanos, System.nanoTime());
     }
 
     /** Ends the watch of this JVM; what is known stays. */

@@ -135,10 +135,7 @@ final class Stalls {
         if (silence != null) {
             pieces.add(silence);
         }
-        for (Span injection : injections(source, now)) {
-            pieces = without(injection, pieces);
-        }
-        return pieces;
+        return withoutInjections(pieces, source, now);
     }
 
     /** The stall that a source without beats is in; pieces of it that the test brought about still have to go. */
@@ -147,20 +144,17 @@ final class Stalls {
         if (lastBeat == null) {
             return null;
         }
-        List<Span> pieces = List.of(new Span(lastBeat, now));
-        for (Span injection : injections(source, now)) {
-            pieces = without(injection, pieces);
-        }
+        List<Span> pieces = withoutInjections(List.of(new Span(lastBeat, now)), source, now);
         boolean isLong = pieces.stream().anyMatch(piece -> piece.length() >= SILENCE.toNanos());
         return isLong ? new Span(lastBeat, now) : null;
     }
 
-    private static List<Span> injections(Source source, long now) {
-        List<Span> all = new ArrayList<>(source.injections);
-        if (source.injectedSince != null) {
-            all.add(new Span(source.injectedSince, now));
+    private static List<Span> withoutInjections(List<Span> pieces, Source source, long now) {
+        List<Span> left = pieces;
+        for (Span injection : source.injections) {
+            left = without(injection, left);
         }
-        return all;
+        return source.injectedSince == null ? left : without(new Span(source.injectedSince, now), left);
     }
 
     private static List<Span> without(Span injection, List<Span> pieces) {

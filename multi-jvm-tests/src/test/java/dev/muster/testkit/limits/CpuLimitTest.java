@@ -1,20 +1,19 @@
 package dev.muster.testkit.limits;
 
-import dev.muster.testkit.process.Conductors;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.testkit.process.Conductor;
+import dev.muster.testkit.process.Conductors;
 import dev.muster.testkit.process.JvmProcess;
+import dev.muster.testkit.process.Launch;
 import dev.muster.testkit.process.ProcessGoneException;
 import dev.muster.testkit.process.Tally;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,10 +26,8 @@ class CpuLimitTest {
     @TempDir
     Path logs;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void a_process_at_a_tenth_takes_ten_times_as_long_until_the_limit_is_lifted() throws Exception {
@@ -71,10 +68,10 @@ class CpuLimitTest {
         CpuController.find(Path.of("/proc/self")); // aborts here, and not in the other JVM, where there is none
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch("middle", logs.resolve("middle.log"), Conductor::open, List.of());
+                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
         Path group = Path.of(middle.<String>call(
                 inner -> {
-                    JvmProcess<Tally> limited = inner.launch("n1", Path.of(log), Tally::new, List.of());
+                    JvmProcess<Tally> limited = inner.launch(Launch.of("n1", Path.of(log)), Tally::new);
                     limited.limitCpu(0.05);
                     return groupOf(limited).toString();
                 },
@@ -101,7 +98,7 @@ class CpuLimitTest {
     }
 
     private JvmProcess<Tally> launch() throws Exception {
-        return conductor.launch("n1", logs.resolve("n1.log"), Tally::new, List.of());
+        return conductor.launch(Launch.of("n1", logs.resolve("n1.log")), Tally::new);
     }
 
     private static Path groupOf(JvmProcess<Tally> process) {

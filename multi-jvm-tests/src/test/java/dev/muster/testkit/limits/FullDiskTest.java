@@ -1,12 +1,12 @@
 package dev.muster.testkit.limits;
 
-import dev.muster.testkit.process.Conductors;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.testkit.process.Conductor;
+import dev.muster.testkit.process.Conductors;
 import dev.muster.testkit.process.JvmProcess;
+import dev.muster.testkit.process.Launch;
 import dev.muster.testkit.process.RemoteCallException;
 import dev.muster.testkit.process.Tally;
 import dev.muster.testkit.process.Until;
@@ -14,8 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,16 +24,14 @@ class FullDiskTest {
     @TempDir
     Path folder;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void a_process_cannot_write_to_a_full_disk_until_it_is_freed() throws Exception {
         String data = folder.resolve("data").toString();
         try (FullDisk disk = FullDisk.on(Path.of(data), 4 * MEBIBYTE)) {
-            JvmProcess<Tally> process = conductor.launch("n1", folder.resolve("n1.log"), Tally::new, List.of());
+            JvmProcess<Tally> process = conductor.launch(Launch.of("n1", folder.resolve("n1.log")), Tally::new);
             long before = process.call(tally -> write(data, "a"), Until.PATIENCE);
 
             disk.fill();
@@ -73,7 +70,7 @@ class FullDiskTest {
     void the_death_of_the_conductor_leaves_no_mount() throws Exception {
         FullDisk.on(folder.resolve("probe")).close(); // aborts here, and not in the other JVM, where none can be made
         String data = folder.resolve("data").toString();
-        JvmProcess<Tally> middle = conductor.launch("middle", folder.resolve("middle.log"), Tally::new, List.of());
+        JvmProcess<Tally> middle = conductor.launch(Launch.of("middle", folder.resolve("middle.log")), Tally::new);
         middle.call(tally -> FullDisk.on(Path.of(data)).folder().toString(), Until.PATIENCE);
         assertThat(mounts()).anyMatch(line -> line.contains(data));
 

@@ -126,7 +126,7 @@ class DebuggingTest {
     }
 
     private static long pidOf(Conductor conductor, String name, String log) throws Exception {
-        return conductor.launch(name, Path.of(log), Tally::new, List.of()).pid();
+        return conductor.launch(Launch.of(name, Path.of(log)), Tally::new).pid();
     }
 
     private static JvmProcess<Conductor> launchMiddle(Conductor conductor, Launch launch) {

@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,8 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,10 +27,8 @@ class JvmProcessTest {
     @TempDir
     Path logs;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void a_call_runs_in_the_other_process_and_returns_its_result() throws Exception {
@@ -147,7 +143,7 @@ class JvmProcessTest {
             throw new IllegalArgumentException("no such port");
         };
 
-        assertThatThrownBy(() -> conductor.launch("n1", logs.resolve("n1.log"), broken, List.of()))
+        assertThatThrownBy(() -> conductor.launch(Launch.of("n1", logs.resolve("n1.log")), broken))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("n1 did not start: on n1: java.lang.IllegalArgumentException: no such port")
                 .hasMessageContaining("about to fail in");
@@ -157,7 +153,7 @@ class JvmProcessTest {
 
     @Test
     void a_booted_process_gets_its_target_when_it_is_started() throws Exception {
-        JvmProcess<Tally> process = conductor.boot("n1", logs.resolve("n1.log"), List.of());
+        JvmProcess<Tally> process = conductor.boot(Launch.of("n1", logs.resolve("n1.log")));
 
         assertThatThrownBy(() -> process.call(tally -> tally.add(1), PATIENCE))
                 .isInstanceOf(RemoteCallException.class)
@@ -170,7 +166,8 @@ class JvmProcessTest {
     @Test
     void a_process_that_ends_before_it_connects_fails_the_launch_with_its_output() {
         assertThatThrownBy(() -> conductor.launch(
-                        "n1", logs.resolve("n1.log"), Tally::new, List.of("-XX:NoSuchFlagInAnyVersion=1")))
+                        Launch.of("n1", logs.resolve("n1.log")).withFlags(List.of("-XX:NoSuchFlagInAnyVersion=1")),
+                        Tally::new))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("NoSuchFlagInAnyVersion");
     }
@@ -179,9 +176,9 @@ class JvmProcessTest {
     void the_death_of_the_conductor_leaves_no_process() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch("middle", logs.resolve("middle.log"), Conductor::open, List.of());
+                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
         long grandchild = middle.call(
-                inner -> inner.launch("n1", Path.of(log), Tally::new, List.of()).pid(), PATIENCE);
+                inner -> inner.launch(Launch.of("n1", Path.of(log)), Tally::new).pid(), PATIENCE);
         ProcessHandle handle = ProcessHandle.of(grandchild).orElseThrow();
 
         middle.signalKill();
@@ -191,7 +188,7 @@ class JvmProcessTest {
     }
 
     private JvmProcess<Tally> launch(String name) throws Exception {
-        return conductor.launch(name, logs.resolve(name + ".log"), Tally::new, List.of());
+        return conductor.launch(Launch.of(name, logs.resolve(name + ".log")), Tally::new);
     }
 
     private static Object waitForever(Tally tally) throws InterruptedException {

@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,8 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,10 +22,8 @@ class PauseTest {
     @TempDir
     Path logs;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void every_thread_of_a_paused_process_stands_until_it_is_resumed() throws Exception {
@@ -121,10 +117,10 @@ class PauseTest {
     void the_death_of_the_conductor_leaves_no_paused_process() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch("middle", logs.resolve("middle.log"), Conductor::open, List.of());
+                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
         long grandchild = middle.call(
                 inner -> {
-                    JvmProcess<Tally> paused = inner.launch("n1", Path.of(log), Tally::new, List.of());
+                    JvmProcess<Tally> paused = inner.launch(Launch.of("n1", Path.of(log)), Tally::new);
                     paused.pause();
                     return paused.pid();
                 },
@@ -139,7 +135,7 @@ class PauseTest {
     }
 
     private JvmProcess<Tally> launch() throws Exception {
-        return conductor.launch("n1", logs.resolve("n1.log"), Tally::new, List.of());
+        return conductor.launch(Launch.of("n1", logs.resolve("n1.log")), Tally::new);
     }
 
     private static long totalFromThree(JvmProcess<Tally> process) {

@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,9 +9,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,10 +21,8 @@ class PlacementTest {
     @TempDir
     Path logs;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void what_is_put_into_the_environment_is_there_beside_the_rest() throws Exception {
@@ -65,7 +61,7 @@ class PlacementTest {
         assumeNamespaces();
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch("middle", logs.resolve("middle.log"), Conductor::open, List.of());
+                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
         List<Long> pids = middle.call(
                 inner -> {
                     Launch launch = Launch.of("n1", Path.of(log))

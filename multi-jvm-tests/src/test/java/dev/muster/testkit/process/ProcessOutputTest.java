@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.harness.LogTail;
@@ -16,8 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,10 +26,9 @@ class ProcessOutputTest {
     Path logs;
 
     private final List<Line> lines = new CopyOnWriteArrayList<>();
-    
+
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void each_line_of_both_streams_is_stamped_told_and_in_the_log_in_its_order() throws Exception {
@@ -101,10 +98,10 @@ class ProcessOutputTest {
         List<String> files =
                 List.of(go.toString(), done.toString(), logs.resolve("n1.log").toString());
         JvmProcess<Conductor> middle =
-                conductor.launch("middle", logs.resolve("middle.log"), Conductor::open, List.of());
+                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
         middle.call(
                 inner -> {
-                    JvmProcess<Tally> talker = inner.launch("n1", Path.of(files.get(2)), Tally::new, List.of());
+                    JvmProcess<Tally> talker = inner.launch(Launch.of("n1", Path.of(files.get(2))), Tally::new);
                     return talker.call(tally -> Tally.sayLater(files.get(0), files.get(1)), Until.PATIENCE);
                 },
                 Until.PATIENCE);

@@ -87,8 +87,8 @@ class RehearsalTest {
         String cache = folder.resolve("cache").toString();
         List<String> found;
         try (Conductor conductor = Conductor.open()) {
-            JvmProcess<Tally> one = conductor.launch("b1", folder.resolve("b1.log"), Tally::new, List.of());
-            JvmProcess<Tally> two = conductor.launch("b2", folder.resolve("b2.log"), Tally::new, List.of());
+            JvmProcess<Tally> one = conductor.launch(Launch.of("b1", folder.resolve("b1.log")), Tally::new);
+            JvmProcess<Tally> two = conductor.launch(Launch.of("b2", folder.resolve("b2.log")), Tally::new);
             CompletableFuture<String> first = CompletableFuture.supplyAsync(() -> flagsIn(one, cache));
             CompletableFuture<String> second = CompletableFuture.supplyAsync(() -> flagsIn(two, cache));
             found = List.of(first.get(2, TimeUnit.MINUTES), second.get(90, TimeUnit.SECONDS));

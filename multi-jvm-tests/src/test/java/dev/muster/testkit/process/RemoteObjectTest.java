@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,7 +61,6 @@ class RemoteObjectTest {
     @TempDir
     Path logs;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
 
@@ -71,7 +69,7 @@ class RemoteObjectTest {
 
     @BeforeEach
     void open() throws Exception {
-        process = conductor.launch("n1", logs.resolve("n1.log"), Tally::new, List.of());
+        process = conductor.launch(Launch.of("n1", logs.resolve("n1.log")), Tally::new);
         counting = process.remote(Counting.class, TallyCounting::new, Until.PATIENCE);
     }
 

@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.testkit.control.PushedEvent;
@@ -10,8 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,10 +17,8 @@ class StallWatchTest {
     @TempDir
     Path logs;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void a_process_stopped_by_somebody_else_is_seen_while_it_stands_and_in_its_length_after() throws Exception {
@@ -71,7 +67,7 @@ class StallWatchTest {
     @Test
     void a_conductor_stopped_with_all_its_processes_sees_it_when_all_go_on() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
-        JvmProcess<Nest> middle = conductor.launch("middle", logs.resolve("middle.log"), Nest::new, List.of());
+        JvmProcess<Nest> middle = conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Nest::new);
         long grandchild = middle.call(nest -> nest.launch(Path.of(log)), Until.PATIENCE);
         long beginNanos = System.nanoTime();
 
@@ -120,7 +116,7 @@ class StallWatchTest {
         private final Conductor conductor = Conductors.open();
 
         long launch(Path log) throws Exception {
-            return conductor.launch("n1", log, Tally::new, List.of()).pid();
+            return conductor.launch(Launch.of("n1", log), Tally::new).pid();
         }
 
         /** The longest stall since then if it is of that source, in milliseconds. */

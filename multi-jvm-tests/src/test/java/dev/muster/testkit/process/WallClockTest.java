@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,8 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,10 +23,8 @@ class WallClockTest {
     @TempDir
     Path folder;
 
-    
     @AutoClose
     private final Conductor conductor = Conductors.open();
-
 
     @Test
     void a_jump_is_in_force_when_the_call_returns_forward_and_back() throws Exception {
@@ -73,7 +69,7 @@ class WallClockTest {
     @Test
     void other_processes_and_this_one_keep_their_time() throws Exception {
         JvmProcess<Tally> moved = launch();
-        JvmProcess<Tally> other = conductor.launch("n2", folder.resolve("n2.log"), Tally::new, List.of());
+        JvmProcess<Tally> other = conductor.launch(Launch.of("n2", folder.resolve("n2.log")), Tally::new);
         Instant begin = Instant.now();
 
         moved.clock().jump(Duration.ofDays(400));
