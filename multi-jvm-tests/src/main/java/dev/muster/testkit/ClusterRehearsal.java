@@ -1,6 +1,8 @@
 package dev.muster.testkit;
 
 import dev.muster.runtime.Node;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
 import dev.muster.testkit.network.Ports;
 import dev.muster.testkit.process.Rehearsal;
 import dev.muster.testkit.process.TargetStart;
@@ -50,5 +52,22 @@ record ClusterRehearsal(String folder) implements TargetStart<AutoCloseable> {
                         List.of(Rehearsed.class),
                         NodeSetup.Plain.class)
                 .start();
+    }
+
+    /** An entity that knows how often it was played. */
+    static final class Rehearsed extends EventSourcedEntity<Rehearsed, Integer, Rehearsed.Played> {
+        record Play() implements Request<Rehearsed, Integer> {}
+
+        record Played() {}
+
+        Rehearsed() {
+            super(0);
+            on(Play.class, play -> persist(new Played()).thenReply(times -> times));
+        }
+
+        @Override
+        protected Integer apply(Integer times, Played event) {
+            return times + 1;
+        }
     }
 }

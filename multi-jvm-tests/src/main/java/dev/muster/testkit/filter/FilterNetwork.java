@@ -7,6 +7,8 @@ import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
+import dev.muster.runtime.Node;
+import dev.muster.testkit.process.RemoteAction;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -59,6 +61,13 @@ public final class FilterNetwork implements FaultyNetwork {
     private final SortedSet<String> running = new TreeSet<>();
     /** Those that hold something else than they should; a node that could not be told is told again by the next call. */
     private final SortedSet<String> outdated = new TreeSet<>();
+
+    /** Runs actions in the JVMs of nodes. Thread safe. */
+    @FunctionalInterface
+    public interface NodeCalls {
+        /** Runs {@code action} on the running node of that name, and returns when it is done; throws what prevents that. */
+        void run(String node, RemoteAction<Node> action);
+    }
 
     /**
      * A network without nodes.

@@ -69,7 +69,7 @@ final class Fork {
     }
 
     private ProcessBuilder command(List<String> moreFlags) {
-        List<String> flags = new ArrayList<>(JvmFlags.of(launch, startup));
+        List<String> flags = new ArrayList<>(startup.flagsOf(launch));
         flags.addAll(moreFlags);
         ProcessBuilder command =
                 Jvm.command(flags, startup.classPath(), NodeProcess.class.getName(), List.of(socket.toString()));

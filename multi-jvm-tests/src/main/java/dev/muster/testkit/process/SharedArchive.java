@@ -71,7 +71,7 @@ final class SharedArchive {
                 .append('\n')
                 .append(System.getProperty("java.vm.version"))
                 .append('\n')
-                .append(JvmFlags.ofTheKit())
+                .append(Startup.flagsOfTheKit())
                 .append('\n')
                 .append(rehearsal.start().getClass().getName().replaceAll("\\$\\$Lambda.*", ""))
                 .append('\n');

@@ -1,5 +1,6 @@
 package dev.muster.testkit.process;
 
+import dev.muster.harness.Jvm;
 import dev.muster.testkit.classpath.CacheFolder;
 import dev.muster.testkit.classpath.ClassFiles;
 import dev.muster.testkit.classpath.ClassPath;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +28,7 @@ import java.util.stream.Stream;
  *
  * @param archived the beginning of the class path, which an archive of classes was made for
  * @param others the rest of the class path
- * @param flags besides those of {@link JvmFlags}; they use the archive, if there is one
+ * @param flags besides those of {@link #flagsOfTheKit}; they use the archive, if there is one
  */
 record Startup(List<Path> archived, List<Path> others, List<String> flags) {
     private static final Duration LOCK_TIMEOUT = Duration.ofMinutes(4);
@@ -70,6 +72,37 @@ record Startup(List<Path> archived, List<Path> others, List<String> flags) {
     /** As the command line wants it. */
     String classPath() {
         return joined(archived, others).stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+    }
+
+    /** All flags of a forked JVM, which favour a quick start over peak speed. */
+    List<String> flagsOf(Launch launch) {
+        List<String> all = new ArrayList<>();
+        boolean collectorChosen = launch.flags().stream().anyMatch(Startup::choosesCollector);
+        flagsOfTheKit().stream()
+                .filter(flag -> !(collectorChosen && choosesCollector(flag)))
+                .forEach(all::add);
+        all.addAll(flags);
+        all.add("-XX:ErrorFile=" + errorFile(launch.log()));
+        all.addAll(launch.flags());
+        return all;
+    }
+
+    /** What a JVM that crashes writes lies beside its log, and not in the folder that the test runs in. */
+    private static Path errorFile(Path log) {
+        Path absolute = log.toAbsolutePath();
+        return absolute.resolveSibling(absolute.getFileName() + ".hs_err_pid%p");
+    }
+
+    /** Of these a JVM refuses two, instead of taking the last. */
+    private static boolean choosesCollector(String flag) {
+        return flag.matches("-XX:\\+Use\\w+GC");
+    }
+
+    /** What every JVM gets; part of what makes an archive of classes fit. */
+    static List<String> flagsOfTheKit() {
+        List<String> all = new ArrayList<>(Jvm.smallNodeFlags());
+        all.add("-XX:-UsePerfData");
+        return all;
     }
 
     /** The packed class path and the archive of {@code rehearsal}, made now unless it is there. */
