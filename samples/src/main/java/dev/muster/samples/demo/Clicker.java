@@ -1,7 +1,6 @@
 package dev.muster.samples.demo;
 
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /** Clicks on both counters of one node's page, one click after the other, and keeps the tally. */
@@ -11,8 +10,9 @@ final class Clicker {
     private final NodeClient client;
     private final BooleanSupplier isTime;
     private final Thread thread;
-    private final Count visits = new Count();
-    private final Count clicks = new Count();
+    // These are written by the thread that clicks, and by no other.
+    private volatile Tally visits = Tally.NONE;
+    private volatile Tally clicks = Tally.NONE;
     private volatile long lastVisitNanos;
     private volatile long longestWaitNanos;
 
@@ -32,11 +32,11 @@ final class Clicker {
     }
 
     Tally visits() {
-        return visits.tally();
+        return visits;
     }
 
     Tally clicks() {
-        return clicks.tally();
+        return clicks;
     }
 
     /** When the last acknowledged visit was sent; before the first one, when clicking began. */
@@ -67,8 +67,8 @@ final class Clicker {
                     lastVisitNanos = sentNanos;
                     longestWaitNanos = Math.max(longestWaitNanos, System.nanoTime() - wantedNanos);
                 }
-                visits.add(answer);
-                clicks.add(client.click("clicks"));
+                visits = with(visits, answer);
+                clicks = with(clicks, client.click("clicks"));
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
                 wantedNanos = answer == NodeClient.Answer.ACKNOWLEDGED ? System.nanoTime() : wantedNanos;
             }
@@ -77,22 +77,11 @@ final class Clicker {
         }
     }
 
-    private static final class Count {
-        private final AtomicLong acknowledged = new AtomicLong();
-        private final AtomicLong inDoubt = new AtomicLong();
-
-        void add(NodeClient.Answer answer) {
-            switch (answer) {
-                case ACKNOWLEDGED -> acknowledged.incrementAndGet();
-                case IN_DOUBT -> inDoubt.incrementAndGet();
-                case NOT_SENT -> {
-                    // Nobody was there, so nothing can count.
-                }
-            }
-        }
-
-        Tally tally() {
-            return new Tally(acknowledged.get(), inDoubt.get());
-        }
+    private static Tally with(Tally before, NodeClient.Answer answer) {
+        return switch (answer) {
+            case ACKNOWLEDGED -> before.plus(new Tally(1, 0));
+            case IN_DOUBT -> before.plus(new Tally(0, 1));
+            case NOT_SENT -> before; // nobody was there, so nothing can count
+        };
     }
 }

@@ -17,7 +17,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /** The node processes of one demo, all on this machine and sharing one journal. Thread safe. */
 final class DemoCluster implements AutoCloseable {
@@ -195,11 +194,9 @@ final class DemoCluster implements AutoCloseable {
         List<String> flags = new ArrayList<>(store.flags());
         flags.add("-Dmuster.web-token-file=" + tokenFile());
         place.map(DemoCluster::flags).ifPresent(flags::addAll);
-        List<String> ports = List.of("--port", port, "--web", "0");
-        List<String> data = List.of("--data", folder.resolve("data").toString());
-        List<String> join = List.of("--seeds", String.join(",", seeds));
+        String data = folder.resolve("data").toString();
         List<String> arguments =
-                Stream.of(ports, data, join).flatMap(List::stream).toList();
+                List.of("--port", port, "--web", "0", "--data", data, "--seeds", String.join(",", seeds));
         NodeProcess node = new NodeProcess(name, flags, arguments, folder);
         nodes.add(node);
         node.whenEnded(() -> tellOthers(node));

@@ -27,7 +27,7 @@ record Expectation(long atLeast, long atMost) {
      * @param senders everyone who clicked, the killed node's clients included
      */
     static Expectation ofVisits(long before, List<Tally> senders) {
-        Tally all = sum(senders);
+        Tally all = Tally.sum(senders);
         long atLeast = before + all.acknowledged();
         return new Expectation(atLeast, atLeast + all.inDoubt());
     }
@@ -40,7 +40,7 @@ record Expectation(long atLeast, long atMost) {
      * @param killed the other clicks sent to the killed node
      */
     static Expectation ofClicks(long before, List<Tally> safe, Tally killed) {
-        Tally known = sum(safe);
+        Tally known = Tally.sum(safe);
         long atLeast = before + known.acknowledged();
         return new Expectation(atLeast, atLeast + known.inDoubt() + killed.acknowledged() + killed.inDoubt());
     }
@@ -54,9 +54,5 @@ record Expectation(long atLeast, long atMost) {
             return Optional.of((count - atMost) + " too many: counted " + count + " but only " + atMost + " were sent");
         }
         return Optional.empty();
-    }
-
-    private static Tally sum(List<Tally> tallies) {
-        return tallies.stream().reduce(new Tally(0, 0), Tally::plus);
     }
 }

@@ -63,8 +63,8 @@ final class Round {
     }
 
     String summary() {
-        Tally visits = visits().stream().reduce(new Tally(0, 0), Tally::plus);
-        Tally clicks = clicks().stream().reduce(new Tally(0, 0), Tally::plus);
+        Tally visits = Tally.sum(visits());
+        Tally clicks = Tally.sum(clicks());
         return visits.acknowledged() + " visits and " + clicks.acknowledged() + " clicks acknowledged, "
                 + (visits.inDoubt() + clicks.inDoubt()) + " without an answer";
     }

@@ -130,7 +130,7 @@ final class Script {
             NodeProcess node = gone.get(round);
             safe.addAll(node == null ? round.clicks() : round.clicksExcept(node));
         }
-        Tally lost = new Tally(0, 0);
+        Tally lost = Tally.NONE;
         for (Map.Entry<Round, NodeProcess> entry : gone.entrySet()) {
             lost = lost.plus(entry.getKey().clicksOf(entry.getValue()));
         }
