@@ -3,6 +3,8 @@ package dev.muster.benchmarks.balance;
 import dev.muster.benchmarks.measure.Options;
 import dev.muster.benchmarks.measure.Options.Defaults;
 import dev.muster.benchmarks.measure.Sheet;
+import dev.muster.sharding.placement.Host;
+import dev.muster.sharding.placement.Placement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +19,9 @@ public final class Balance {
     private static final int CLUSTERS = 40;
     private static final List<String> SUBJECTS = List.of("muster", "least-shard", "ring-10");
     private static final List<Integer> SHOWN = List.of(3, 5, 10, 20, 50);
+    private static final int TIMES = 10;
+    /** The first tables are slower than any that follow. */
+    private static final int WARM_UPS = 3;
 
     private final Sheet sheet;
     private final int shards;
@@ -38,7 +43,23 @@ public final class Balance {
             place(options, sheet);
         }
         if (modes.contains("table")) {
-            Table.run(options, sheet);
+            timeTables(options, sheet);
+        }
+    }
+
+    /** How long Muster's coordinator computes where all shards belong, which it does when members have changed. */
+    private static void timeTables(Options options, Sheet sheet) {
+        int shards = options.number("shards", Defaults.always("256"), 4096);
+        for (int nodes : options.numbers("nodes", new Defaults("50,200", "10"), 1000)) {
+            List<Host> hosts = Addresses.of(0, nodes).stream().map(Host::at).toList();
+            for (int time = -WARM_UPS; time < TIMES; time++) {
+                long beginNanos = System.nanoTime();
+                int placed = Placement.of(hosts, shards).shards();
+                double millis = (System.nanoTime() - beginNanos) / 1e6;
+                if (time >= 0) {
+                    sheet.add(placed + " shards, " + nodes + " nodes", "table ms", "muster", millis);
+                }
+            }
         }
     }
 

@@ -4,7 +4,9 @@ import dev.muster.benchmarks.process.Commands;
 import dev.muster.benchmarks.process.Machine;
 import dev.muster.benchmarks.process.Words;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -13,6 +15,7 @@ import java.util.function.Predicate;
 public final class ReplicaNode {
     private static final String SET = "set";
     private static final String COUNTER = "clicks";
+    private static final int AT_ONCE = 1000;
 
     private final Replica replica;
 
@@ -46,9 +49,33 @@ public final class ReplicaNode {
                                 .with("element", node.replica.elementBytes()));
     }
 
-    /** Several threads add to one counter. */
+    /** Several threads add to one counter: how often a second, and the processor time that each takes this process, in nanoseconds. */
     private Words count(int threads, int millis) throws InterruptedException {
-        return Pace.of(threads, Duration.ofMillis(millis), replica.incrementing(COUNTER), replica::settle);
+        long lengthNanos = Duration.ofMillis(millis).toNanos();
+        Runnable increment = replica.incrementing(COUNTER);
+        LongAdder done = new LongAdder();
+        List<Thread> running = new ArrayList<>();
+        long cpuNanos = Machine.cpuNanos();
+        long beginNanos = System.nanoTime();
+        for (int index = 0; index < threads; index++) {
+            Thread thread = new Thread(() -> {
+                while (System.nanoTime() - beginNanos < lengthNanos) {
+                    for (int time = 0; time < AT_ONCE; time++) {
+                        increment.run();
+                    }
+                    done.add(AT_ONCE);
+                }
+            });
+            thread.start();
+            running.add(thread);
+        }
+        for (Thread thread : running) {
+            thread.join();
+        }
+        replica.settle();
+        return Words.none()
+                .with("rate", done.sum() * 1e9 / (System.nanoTime() - beginNanos))
+                .with("cpu", (double) (Machine.cpuNanos() - cpuNanos) / done.sum());
     }
 
     /** Adds to a set that is not looked at. */

@@ -42,7 +42,7 @@ final class Replicas implements AutoCloseable {
     /** Has the first {@code members} nodes form a cluster, or the others of them join it. */
     Replicas join(int members) throws IOException, InterruptedException {
         Words order = Words.none().with("seed", addresses.get(0)).with("members", members);
-        askAll("join", order, members);
+        Child.askAll(children.subList(0, members), "join", order, LIMIT);
         return this;
     }
 
@@ -61,18 +61,7 @@ final class Replicas implements AutoCloseable {
 
     /** Has all nodes do something at the same time. */
     List<Words> askAll(String command, Words order) throws IOException, InterruptedException {
-        return askAll(command, order, children.size());
-    }
-
-    private List<Words> askAll(String command, Words order, int nodes) throws IOException, InterruptedException {
-        for (int node = 0; node < nodes; node++) {
-            say(node, command, order);
-        }
-        List<Words> answers = new ArrayList<>();
-        for (int node = 0; node < nodes; node++) {
-            answers.add(answer(node));
-        }
-        return answers;
+        return Child.askAll(children, command, order, LIMIT);
     }
 
     /** Cuts the first two off from each other, or heals that: {@code cut} or {@code heal}. */

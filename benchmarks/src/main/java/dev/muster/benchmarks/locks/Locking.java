@@ -119,16 +119,8 @@ public final class Locking implements AutoCloseable {
 
     private static List<Words> cycle(List<Child> nodes, int threads, int names, int seconds)
             throws IOException, InterruptedException {
-        for (Child node : nodes) {
-            node.say(
-                    "cycle",
-                    Words.none().with("threads", threads).with("names", names).with("seconds", seconds));
-        }
-        List<Words> answers = new ArrayList<>();
-        for (Child node : nodes) {
-            answers.add(node.answer(LIMIT));
-        }
-        return answers;
+        Words order = Words.none().with("threads", threads).with("names", names).with("seconds", seconds);
+        return Child.askAll(nodes, "cycle", order, LIMIT);
     }
 
     private static void note(Sheet sheet, String cell, String subject, List<Words> answers) {

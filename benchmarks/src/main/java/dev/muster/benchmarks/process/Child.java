@@ -71,6 +71,19 @@ public final class Child implements AutoCloseable {
         return Words.parse(await(Commands.DONE, limit));
     }
 
+    /** Has all of them do the same at the same time, and returns what each found. */
+    public static List<Words> askAll(List<Child> children, String command, Words arguments, Duration limit)
+            throws IOException, InterruptedException {
+        for (Child child : children) {
+            child.say(command, arguments);
+        }
+        List<Words> answers = new ArrayList<>();
+        for (Child child : children) {
+            answers.add(child.answer(limit));
+        }
+        return answers;
+    }
+
     /** The process id. */
     public long pid() {
         return jvm.process().pid();
