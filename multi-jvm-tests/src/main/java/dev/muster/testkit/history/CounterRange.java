@@ -29,10 +29,7 @@ final class CounterRange {
 
     static Verdict check(Transcript transcript, Consistency consistency) {
         CounterRange check = new CounterRange(consistency, transcript.settledNanos());
-        transcript
-                .callsByKey(operation ->
-                        operation instanceof Operation.CounterAdd || operation instanceof Operation.CounterRead)
-                .forEach(check::judge);
+        transcript.callsByCounter().forEach(check::judge);
         check.findings.remark(check.reads + " reads");
         check.findings.count(check.inexact, "of them held against the range only: too many possible sums");
         check.findings.count(check.unsettled, "of them before the replicas had settled");

@@ -12,15 +12,8 @@ record Element(String key, String name, List<Call> adds, List<Call> removes, Lis
     /** The elements of every set. Adds and removes that failed are left out, and so are reads without an answer. */
     static List<Element> all(Transcript transcript) {
         List<Element> elements = new ArrayList<>();
-        callsBySet(transcript).forEach((key, calls) -> elements.addAll(of(key, calls)));
+        transcript.callsBySet().forEach((key, calls) -> elements.addAll(of(key, calls)));
         return elements;
-    }
-
-    /** All operations on each set. */
-    static Map<String, List<Call>> callsBySet(Transcript transcript) {
-        return transcript.callsByKey(operation -> operation instanceof Operation.SetAdd
-                || operation instanceof Operation.SetRemove
-                || operation instanceof Operation.SetRead);
     }
 
     /** What is certainly in some replica: acknowledged adds and reads that saw it, by their ends. */

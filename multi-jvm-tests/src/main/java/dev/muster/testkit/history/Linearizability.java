@@ -25,20 +25,13 @@ final class Linearizability {
     static Verdict all(Transcript transcript, int maxStates) {
         Linearizability check = new Linearizability("linearizable", maxStates);
         check.judgeRegisters(transcript);
-        transcript
-                .callsByKey(operation ->
-                        operation instanceof Operation.CounterAdd || operation instanceof Operation.CounterRead)
-                .forEach((key, calls) -> check.judge(new Model.Counter(), "counter " + key, calls));
-        Element.callsBySet(transcript).forEach((key, calls) -> check.judge(new Model.Elements(), "set " + key, calls));
+        transcript.callsByCounter().forEach((key, calls) -> check.judge(new Model.Counter(), "counter " + key, calls));
+        transcript.callsBySet().forEach((key, calls) -> check.judge(new Model.Elements(), "set " + key, calls));
         return check.verdict();
     }
 
     private void judgeRegisters(Transcript transcript) {
-        transcript
-                .callsByKey(operation -> operation instanceof Operation.RegisterWrite
-                        || operation instanceof Operation.RegisterRead
-                        || operation instanceof Operation.CompareAndSet)
-                .forEach((key, calls) -> judge(new Model.Register(), "register " + key, calls));
+        transcript.callsByRegister().forEach((key, calls) -> judge(new Model.Register(), "register " + key, calls));
     }
 
     private Verdict verdict() {

@@ -49,7 +49,7 @@ final class LostWrites {
     }
 
     private void judgeSets(Consistency consistency) {
-        Element.callsBySet(transcript).forEach((key, calls) -> findings.requireRead("set " + key, calls));
+        transcript.callsBySet().forEach((key, calls) -> findings.requireRead("set " + key, calls));
         for (Element element : Element.all(transcript)) {
             if (element.removes().isEmpty()) {
                 elements++;
@@ -102,14 +102,10 @@ final class LostWrites {
     }
 
     private void judgeRegisters(Consistency consistency) {
-        transcript
-                .callsByKey(operation -> operation instanceof Operation.RegisterWrite
-                        || operation instanceof Operation.RegisterRead
-                        || operation instanceof Operation.CompareAndSet)
-                .forEach((key, calls) -> {
-                    findings.requireRead("register " + key, calls);
-                    judgeRegister(calls, consistency);
-                });
+        transcript.callsByRegister().forEach((key, calls) -> {
+            findings.requireRead("register " + key, calls);
+            judgeRegister(calls, consistency);
+        });
     }
 
     private void judgeRegister(List<Call> calls, Consistency consistency) {

@@ -35,7 +35,7 @@ final class SetReads {
 
     static Verdict check(Transcript transcript, Consistency consistency) {
         SetReads check = new SetReads(consistency, transcript.settledNanos());
-        Element.callsBySet(transcript).forEach((key, calls) -> check.findings.requireRead("set " + key, calls));
+        transcript.callsBySet().forEach((key, calls) -> check.findings.requireRead("set " + key, calls));
         List<Element> elements = Element.all(transcript);
         elements.forEach(check::judge);
         check.findings.remark(elements.size() + " elements");

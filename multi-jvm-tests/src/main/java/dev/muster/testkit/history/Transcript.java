@@ -67,8 +67,25 @@ public record Transcript(List<Event> events, Extent extent) {
         return List.copyOf(calls.values());
     }
 
+    Map<String, List<Call>> callsByRegister() {
+        return callsByKey(operation -> operation instanceof Operation.RegisterWrite
+                || operation instanceof Operation.RegisterRead
+                || operation instanceof Operation.CompareAndSet);
+    }
+
+    Map<String, List<Call>> callsByCounter() {
+        return callsByKey(
+                operation -> operation instanceof Operation.CounterAdd || operation instanceof Operation.CounterRead);
+    }
+
+    Map<String, List<Call>> callsBySet() {
+        return callsByKey(operation -> operation instanceof Operation.SetAdd
+                || operation instanceof Operation.SetRemove
+                || operation instanceof Operation.SetRead);
+    }
+
     /** The operations of the given kinds, in lists by key; keys and calls by the order in which they were started. */
-    Map<String, List<Call>> callsByKey(Predicate<Operation> kinds) {
+    private Map<String, List<Call>> callsByKey(Predicate<Operation> kinds) {
         Map<String, List<Call>> byKey = new LinkedHashMap<>();
         for (Call call : calls()) {
             if (kinds.test(call.operation())) {
