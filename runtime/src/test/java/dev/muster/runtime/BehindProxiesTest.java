@@ -13,23 +13,25 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A proxy before a node fails for reasons of its own. That is silence, for which these nodes have much patience, and never proof of an end. */
 class BehindProxiesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final List<String> PATIENCE =
             List.of("muster.downing.local.stable-after", "muster.downing.local.give-up-after");
+    private static final String DIRECT = "muster.downing.direct-connections";
 
     private final Closing closing = new Closing();
     private final List<Node> nodes = new ArrayList<>();
     private final List<Relay> proxies = new ArrayList<>();
 
-    /** Three nodes, of which the last ones have a proxy each. */
-    private void start(Path data, int withProxy) throws IOException {
+    /** Three nodes, of which the last ones have a proxy each; those and the others are told whether their connections are direct. */
+    private void start(Path data, int withProxy, String directWith, String directWithout) throws IOException {
         PATIENCE.forEach(setting -> System.setProperty(setting, "300s"));
-        ConfigFactory.invalidateCaches();
         for (int left = 3; left > 0; left--) {
+            System.setProperty(DIRECT, left <= withProxy ? directWith : directWithout);
+            ConfigFactory.invalidateCaches();
             Node.Builder builder = Node.named("proxies").data(data);
             if (left <= withProxy) {
                 int bound = NodeStartTest.freePort();
@@ -48,15 +50,17 @@ class BehindProxiesTest {
     @AfterEach
     void stop() {
         PATIENCE.forEach(System::clearProperty);
+        System.clearProperty(DIRECT);
         ConfigFactory.invalidateCaches();
         closing.close();
     }
 
-    @ParameterizedTest(name = "{0} of three behind a proxy")
-    @ValueSource(ints = {3, 1})
-    void a_proxy_that_hangs_or_refuses_and_restarts_removes_nobody(int withProxy, @TempDir Path data)
-            throws IOException {
-        start(data, withProxy);
+    /** In the last row the node knows nothing of its proxy, as in a service mesh, so only the setting of the others protects it. */
+    @ParameterizedTest(name = "{0} of three behind a proxy with direct-connections = {1}, the others with {2}")
+    @CsvSource({"3, auto, auto", "1, auto, auto", "1, on, off"})
+    void a_proxy_that_hangs_or_refuses_and_restarts_removes_nobody(
+            int withProxy, String directWith, String directWithout, @TempDir Path data) throws IOException {
+        start(data, withProxy, directWith, directWithout);
         Relay proxy = proxies.get(withProxy - 1);
 
         proxy.hang();
