@@ -9,6 +9,8 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.pekko.serialization.Serialization;
 
 /**
@@ -36,6 +38,23 @@ final class LogTable {
     record Page(long readTo, List<EntityEvent<Object>> events) {}
 
     private LogTable() {}
+
+    /** An event's number in one store, as an offset: {@code 4711@0123456789abcdef0123456789abcdef}. */
+    record Position(long ordinal, String identity) {
+        private static final Pattern TEXT = Pattern.compile("([0-9]{1,18})@([0-9a-f]{32})");
+
+        static Position of(EventOffset offset) {
+            Matcher text = TEXT.matcher(offset.text());
+            if (!text.matches()) {
+                throw new IllegalArgumentException("The text [" + offset.text() + "] is no offset of a SQLite store.");
+            }
+            return new Position(Long.parseLong(text.group(1)), text.group(2));
+        }
+
+        EventOffset offset() {
+            return new EventOffset(ordinal + "@" + identity);
+        }
+    }
 
     /** The highest number that was ever given; 0 if none was. */
     static long highest(Statements statements) throws SQLException {
@@ -69,7 +88,7 @@ final class LogTable {
                         rows.getString(2),
                         rows.getLong(3),
                         Instant.ofEpochMilli(rows.getLong(4)),
-                        new LogPosition(rows.getLong(1), identity).offset(),
+                        new Position(rows.getLong(1), identity).offset(),
                         Encoded.read(serialization, rows, 5)));
                 bytes += rows.getLong(8);
                 if (events.size() == PAGE || bytes >= PAGE_BYTES) {
@@ -86,7 +105,7 @@ final class LogTable {
         if (offset.equals(EventOffset.START)) {
             return 0;
         }
-        LogPosition position = LogPosition.of(offset);
+        Position position = Position.of(offset);
         if (!position.identity().equals(statements.identity())) {
             throw new IllegalArgumentException("The offset [" + offset.text()
                     + "] is of another store; begin from the start, with views that are as empty as they were then.");

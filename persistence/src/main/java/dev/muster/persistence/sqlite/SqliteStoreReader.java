@@ -68,7 +68,7 @@ public final class SqliteStoreReader extends StoreReader {
     @Override
     public EventOffset offsetAt(Instant time) {
         return await(store.read(statements ->
-                new LogPosition(lastBefore(statements, time.toEpochMilli()), statements.identity()).offset()));
+                new LogTable.Position(lastBefore(statements, time.toEpochMilli()), statements.identity()).offset()));
     }
 
     /** Times have no index, but grow with the numbers of the log, unless the clock of the machine was set back. */
@@ -95,7 +95,7 @@ public final class SqliteStoreReader extends StoreReader {
             long end = LogTable.highest(statements);
             LogTable.Page page =
                     LogTable.after(statements, serialization, choice, LogTable.positionOf(statements, after));
-            EventOffset next = new LogPosition(page.readTo(), statements.identity()).offset();
+            EventOffset next = new LogTable.Position(page.readTo(), statements.identity()).offset();
             return new Page(page.events(), next, page.readTo() < end);
         }));
     }
