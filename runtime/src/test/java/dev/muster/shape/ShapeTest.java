@@ -28,7 +28,6 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The rules about who may use what, over all modules. */
@@ -165,13 +164,23 @@ class ShapeTest {
         return cores;
     }
 
-    /** The root package of a module has its API, which knows the others and is known to them. */
+    /** A request goes from routing to transport or to an entity, and nothing there calls back by name. */
     @ParameterizedTest
-    @ValueSource(strings = {"membership", "sharding", "crdt", "persistence", "runtime", "faults"})
-    void the_packages_of_a_module_depend_in_one_direction(String module) {
-        slices().matching("dev.muster." + module + ".(*)..")
+    @CsvSource({
+        "transport, routing",
+        "transport, entity",
+        "entity, routing",
+        "entity, transport",
+        "entity, placement",
+        "placement, routing"
+    })
+    void in_sharding_the_first_package_knows_nothing_of_the_second(String lower, String unknown) {
+        noClasses()
+                .that()
+                .resideInAPackage("dev.muster.sharding." + lower)
                 .should()
-                .beFreeOfCycles()
+                .dependOnClassesThat()
+                .resideInAPackage("dev.muster.sharding." + unknown)
                 .check(MUSTER);
     }
 

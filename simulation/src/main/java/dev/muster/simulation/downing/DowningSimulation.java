@@ -1,9 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.membership.lease.Rule;
-import dev.muster.simulation.Explorer;
 import dev.muster.simulation.Marks;
-import dev.muster.simulation.exploration.Exploration;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -16,7 +14,6 @@ public final class DowningSimulation {
     public static final List<String> NAMES = List.of(World.MARKS);
 
     private static final int SECONDS = 20;
-    private static final int MOST_STATES = 2_000_000;
 
     private DowningSimulation() {}
 
@@ -56,29 +53,6 @@ public final class DowningSimulation {
     /** A cluster of {@code nodes}, one of which is sick for so long. Its failure detection is the real one. */
     public static Sickness sick(long seed, int nodes, Duration sickness) {
         return SickRun.run(seed, nodes, sickness);
-    }
-
-    /**
-     * All orders of some disturbances of a small cluster.
-     *
-     * @param name of it
-     * @param states how many there are
-     * @param broken what was broken, or empty
-     */
-    public record Explored(String name, int states, Optional<String> broken) {}
-
-    /** Explores every order of disturbances that is explored at all; takes a minute or two. */
-    public static List<Explored> explore() {
-        return Exploration.SCENARIOS.entrySet().stream()
-                .map(each -> {
-                    Explorer.Result<?> result = Exploration.explore(each.getValue(), MOST_STATES);
-                    String wrong = result.states() >= MOST_STATES ? "there are more states" : result.wrong();
-                    return new Explored(
-                            each.getKey(),
-                            result.states(),
-                            wrong.isEmpty() ? Optional.empty() : Optional.of(wrong + " after " + result.schedule()));
-                })
-                .toList();
     }
 
     /** Nothing has happened yet. */

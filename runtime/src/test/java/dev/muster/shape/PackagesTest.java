@@ -1,0 +1,87 @@
+package dev.muster.shape;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The packages of every module depend on each other in one direction. The root package of a module is left out: it has the API, which knows the
+ * others and is known to them. This reads sources, as no module has the classes of all others.
+ */
+class PackagesTest {
+    private static final String CAPABILITY = "dev\\.muster\\.([a-z]+\\.[a-z0-9]+)[.;]";
+    private static final Pattern OWN = Pattern.compile("(?m)^package " + CAPABILITY);
+    private static final Pattern USED = Pattern.compile("(?m)^import (?:static )?" + CAPABILITY);
+
+    @Test
+    void no_packages_depend_on_each_other_in_a_circle() throws IOException {
+        Map<String, Set<String>> uses = usesIn(Path.of(".."));
+
+        assertThat(uses.get("sharding.routing")).contains("sharding.transport");
+        assertThat(uses).containsKeys("simulation.downing", "testkit.process", "samples.demo", "benchmarks.load");
+        assertThat(circlesOf(uses)).isEmpty();
+    }
+
+    @Test
+    void a_circle_is_found_and_what_only_touches_it_is_not_named() {
+        Map<String, Set<String>> uses =
+                Map.of("a", Set.of("b"), "b", Set.of("c"), "c", Set.of("d"), "d", Set.of("b", "e"), "e", Set.of());
+
+        assertThat(circlesOf(uses)).containsExactly("b", "c", "d");
+    }
+
+    /** What remains when packages that use none of the rest, or that none of the rest uses, are taken away again and again. */
+    private static Set<String> circlesOf(Map<String, Set<String>> uses) {
+        Set<String> rest = new TreeSet<>(uses.keySet());
+        boolean hasShrunk = true;
+        while (hasShrunk) {
+            hasShrunk = rest.removeIf(one -> Collections.disjoint(uses.get(one), rest)
+                    || rest.stream().noneMatch(other -> uses.get(other).contains(one)));
+        }
+        return rest;
+    }
+
+    private static Map<String, Set<String>> usesIn(Path repository) throws IOException {
+        Map<String, Set<String>> uses = new TreeMap<>();
+        for (Path source : mainSources(repository)) {
+            String text = Files.readString(source);
+            Matcher own = OWN.matcher(text);
+            if (own.find()) {
+                Set<String> used = uses.computeIfAbsent(own.group(1), any -> new TreeSet<>());
+                USED.matcher(text).results().forEach(found -> used.add(found.group(1)));
+                used.remove(own.group(1));
+            }
+        }
+        return uses;
+    }
+
+    /** Nothing below {@code target} is looked at, where files of other tests come and go. */
+    private static List<Path> mainSources(Path repository) throws IOException {
+        List<Path> sources = new ArrayList<>();
+        try (DirectoryStream<Path> modules = Files.newDirectoryStream(repository)) {
+            for (Path module : modules) {
+                Path main = module.resolve("src/main/java");
+                if (Files.isDirectory(main)) {
+                    try (Stream<Path> files = Files.walk(main)) {
+                        files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
+                    }
+                }
+            }
+        }
+        return sources;
+    }
+}
