@@ -28,8 +28,13 @@ import org.slf4j.Logger;
  */
 public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
-    private static final Position RETURN_STEP = new Position(16, 64, 64 << 10);
-    private static final Duration RETURN_DELAY = Duration.ofMillis(20);
+    /**
+     * After how much credit is returned at once. A return costs as much as a batch, so this is a quarter of {@link OutboundStream#WINDOW}; of its bytes
+     * less, as the pieces of a large message use only a part of them.
+     */
+    static final Position RETURN_STEP = new Position(64, 256, 64 << 10);
+    /** When less than a step is returned. No sender lacks it; with a short delay, each batch of a quiet stream would get a return of its own. */
+    private static final Duration RETURN_DELAY = Duration.ofMillis(250);
 
     private final Network network;
     private final Inbound inbound;

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Both sides of a stream's flow control, with a network between them that loses, repeats and overtakes. */
 class FlowControlTest {
@@ -58,6 +60,26 @@ class FlowControlTest {
                 new LossyStream(seed, Says.DIFFERENCE).disturb();
             }
         });
+    }
+
+    /** No time passes here, so credit that waits for its delay never comes. */
+    @ParameterizedTest(name = "1024 batches of {0} messages and {1} bytes get {2} returns")
+    @CsvSource({"1, 50, 16", "8, 400, 32", "64, 3200, 256", "1, 32768, 512"})
+    void a_receiver_that_keeps_up_returns_credit_seldom_and_lets_no_sender_wait(int messages, int bytes, int returns) {
+        SendWindow sender = new SendWindow(OutboundStream.WINDOW, PATIENCE_NANOS);
+        ReceiveWindow receiver = new ReceiveWindow(InboundStreamActor.RETURN_STEP, DELAY_NANOS);
+        List<Position> returned = new ArrayList<>();
+
+        for (int batch = 0; batch < 1024; batch++) {
+            assertThat(sender.admits(messages, bytes)).as("batch %d", batch).isTrue();
+            receiver.arrived(sender.send(messages, bytes), messages, bytes, 0);
+            receiver.due(0).ifPresent(taken -> {
+                returned.add(taken);
+                sender.returned(taken);
+            });
+        }
+
+        assertThat(returned).hasSize(returns);
     }
 
     private static final class LossyStream {
