@@ -2,8 +2,8 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
@@ -49,28 +49,26 @@ class NullUpcastTest {
     }
 
     @Test
-    void an_event_whose_upcast_gives_null_is_named_is_no_gap_for_readers_and_stays_stored() {
+    void an_event_whose_upcast_gives_null_goes_to_apply_is_a_gap_for_readers_and_stays_stored() throws Exception {
         try (Node node = start(FirstPurse.class, FirstPurse::new)) {
             node.entity(FirstPurse.class, "mine").await(new FirstPurse.Put(3));
         }
 
         try (Node node = start(Purse.class, () -> new Purse(old -> null))) {
-            String reason = "Euros has returned null for the event [Money] of Purse";
-            assertThatExceptionOfType(EntityFailed.class)
-                    .isThrownBy(() -> node.entity(Purse.class, "mine").await(new Purse.Put(1)))
-                    .withMessageContaining("Purse [mine] could not start")
-                    .withMessageContaining("the upcast(...) from")
-                    .withMessageContaining(reason);
-            assertThatThrownBy(() -> node.eventsOf(Purse.class)
+            assertThat(node.entity(Purse.class, "mine").await(new Purse.Put(20)))
+                    .isEqualTo(20);
+            assertThat(node.eventsOf(Purse.class)
                             .after(EventOffset.START)
-                            .runWith(Sink.head(), node.system())
+                            .take(2)
+                            .runWith(Sink.seq(), node.system())
                             .toCompletableFuture()
                             .get(1, TimeUnit.MINUTES))
-                    .hasMessageContaining(reason);
+                    .extracting(EntityEvent::isGap)
+                    .containsExactly(true, false);
         }
 
         try (Node node = start(Purse.class, () -> new Purse(old -> new Cents(100 * old.euros())))) {
-            assertThat(node.entity(Purse.class, "mine").await(new Purse.Put(1))).isEqualTo(301);
+            assertThat(node.entity(Purse.class, "mine").await(new Purse.Put(1))).isEqualTo(321);
         }
     }
 
@@ -130,7 +128,7 @@ class NullUpcastTest {
 
         @Override
         protected Long apply(Long total, Cents event) {
-            return total + event.cents();
+            return event == null ? total : total + event.cents();
         }
     }
 }

@@ -73,7 +73,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * <p>Not needed for a component that is new and may be null, 0 or false in old events, nor for one that is gone.
      *
      * @param earlier a record that is no event of this entity any more
-     * @param upcast a function of its argument alone; if it returns null, the entity does not start
+     * @param upcast a function of its argument alone; if it returns null, {@code apply} gets null, and readers of events a gap
      */
     @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
     protected final <O> void upcast(Class<O> earlier, Function<? super O, ? extends V> upcast) {

@@ -54,7 +54,7 @@ final class StoredForms {
                 if (!byName.containsKey(name(plain, version))) {
                     throw new IllegalArgumentException(owner + " cannot read version " + version + " of the " + kind
                             + " "
-                            + plain + ", which may be stored; add " + upcastName()
+                            + plain + ", which may be stored; add " + (isOfEvents() ? "upcast" : "upcastState")
                             + "(...) for it to the constructor, from the record of that time");
                 }
             }
@@ -104,9 +104,9 @@ final class StoredForms {
     }
 
     /**
-     * Decodes a thing of any form, into its present one.
+     * Decodes a thing of any form, into its present one. The null of an event's upcast is handed on, as programs drop obsolete events so.
      *
-     * @throws UnserializableMessage also when an upcast gives null, which would pass for a gap or for a state that was never stored
+     * @throws UnserializableMessage also when a state's upcast gives null, which would pass for a state that was never stored
      */
     Object decoded(Encoded stored) {
         Form form = byName.get(stored.name());
@@ -119,8 +119,8 @@ final class StoredForms {
             throw new UnserializableMessage(what + " is null");
         }
         Object present = form.upcast().apply(value);
-        if (present == null) {
-            throw new UnserializableMessage("the " + upcastName() + "(...) from "
+        if (present == null && !isOfEvents()) {
+            throw new UnserializableMessage("the upcastState(...) from "
                     + WireNames.readable(form.type().getRawClass()) + " has returned null for " + what);
         }
         return present;
@@ -138,8 +138,8 @@ final class StoredForms {
         return form == null ? null : form.type();
     }
 
-    private String upcastName() {
-        return kind.equals("event") ? "upcast" : "upcastState";
+    private boolean isOfEvents() {
+        return kind.equals("event");
     }
 
     private void add(String plain, JavaType type, Function<Object, Object> upcast) {
