@@ -16,7 +16,9 @@ import dev.muster.benchmarks.process.Words;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Messages within one JVM, from threads outside of the actor system to entities on the same node, which is the only one of
@@ -64,12 +66,13 @@ public final class Local {
                 crews.add(Crew.of(new Crew.Plan(LoadNode.class, entrant, 1, SHARDS, Site.NEVER))
                         .start(1));
             }
+            Set<Load.Mode> compiled = EnumSet.noneOf(Load.Mode.class);
             for (Load load : cells()) {
                 sheet.progress("fork " + (fork + 1) + ": " + cell(load));
                 for (Crew crew : crews) {
                     crew.child(0).ask("prepare", load.words(), LIMIT);
                 }
-                warmUp(crews, load, load.equals(cells().get(0)) ? warmUps : 1);
+                warmUp(crews, load, compiled.add(load.mode()) ? warmUps : 1);
                 for (int round = 0; round < counted; round++) {
                     for (Crew crew : Turns.order(crews, fork + round)) {
                         record(crew, load);
@@ -101,7 +104,7 @@ public final class Local {
         return cells;
     }
 
-    /** Unrecorded; the first cell of a fork meets a JVM that has compiled nothing yet. */
+    /** Unrecorded; the first tells and the first asks of a fork run code that is not compiled yet. */
     private static void warmUp(List<Crew> crews, Load load, int times) throws IOException, InterruptedException {
         for (int time = 0; time < times; time++) {
             for (Crew crew : crews) {

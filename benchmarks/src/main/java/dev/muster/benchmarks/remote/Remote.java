@@ -17,10 +17,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 
 /**
  * Messages from one JVM to entities that all live in another, over loopback. First as many as go, told and asked; then asks
@@ -73,9 +75,10 @@ public final class Remote {
             for (Entrant entrant : entrants) {
                 crews.add(started(entrant, entities));
             }
+            Set<Load.Mode> compiled = EnumSet.noneOf(Load.Mode.class);
             for (Load load : cells(entities)) {
                 sheet.progress("fork " + (fork + 1) + ": " + cell(load));
-                int before = load.equals(cells(entities).get(0)) ? this.warmUps : 1;
+                int before = compiled.add(load.mode()) ? this.warmUps : 1;
                 for (int round = -before; round < counted; round++) {
                     for (Crew crew : Turns.order(crews, fork + Math.max(0, round))) {
                         record(crew, load, round);

@@ -87,7 +87,8 @@ public final class Report {
                 }
             }
         }
-        runs.removeIf(run -> run.figures().isEmpty());
+        // The page is about this build and its peers, not about another checkout.
+        runs.removeIf(run -> run.figures().isEmpty() || run.command().contains(" --before "));
         if (runs.isEmpty()) {
             throw new IllegalArgumentException("there are no runs in [" + results + "]; begin with ./muster bench all");
         }

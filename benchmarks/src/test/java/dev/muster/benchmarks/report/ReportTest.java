@@ -73,6 +73,16 @@ class ReportTest {
     }
 
     @Test
+    void a_comparison_with_another_checkout_stays_off_the_page() throws IOException {
+        run("local", 1, figure("tell", 600, 200));
+        run("local --before ../old", 2, figure("tell", 777, 700));
+
+        Report.write(results, page);
+
+        assertThat(Files.readString(page)).contains("600").doesNotContain("777", "../old");
+    }
+
+    @Test
     void a_case_that_was_not_run_again_stays_if_the_machine_is_the_same() throws IOException {
         run("balance", 1, figure("ring", 1, 1));
         run("local", 2, figure("tell", 600, 200));
