@@ -28,6 +28,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The rules about who may use what, over all modules. */
@@ -162,6 +163,16 @@ class ShapeTest {
             }
         }
         return cores;
+    }
+
+    /** {@link PackagesTest} sees all modules, but only their imports. */
+    @ParameterizedTest
+    @ValueSource(strings = {"membership", "sharding", "crdt", "persistence", "runtime", "faults"})
+    void the_packages_of_a_module_depend_in_one_direction(String module) {
+        slices().matching("dev.muster." + module + ".(*)..")
+                .should()
+                .beFreeOfCycles()
+                .check(MUSTER);
     }
 
     /** A request goes from routing to transport or to an entity, and nothing there calls back by name. */
