@@ -115,7 +115,7 @@ public abstract class Entity<E extends Entity<E>> {
 
     /**
      * A reference to another entity, of this type or another. What a handler sends leaves after its write is stored, in order; when the handler
-     * throws or its write is refused, nothing leaves, and nobody hears of an ask. Handlers must not wait for answers; {@link #pipe} brings them home:
+     * throws or its write is refused, nothing leaves, and nobody hears of an ask. Handlers must not wait for answers; {@link #pipe} delivers them as requests:
      *
      * <pre>{@code
      * on(Order.class, order -> {

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  *
  * <p>Requests, replies, events and states pass through the real encoding, so what cannot travel fails here. Time is virtual: it
  * begins with 2026 in UTC, and moves only with {@link #advance}. An entity that is idle for as long as its settings say leaves memory, as in a
- * cluster, and the next request brings it back. What comes home by a pipe, and what the entity sends itself, is handled with the same call
+ * cluster, and the next request brings it back. What a pipe delivers, and what the entity sends itself, is handled with the same call
  * or the next one. What it sends to others is recorded: see {@link #sent}. Not thread safe.
  *
  * @param <E> the entity class

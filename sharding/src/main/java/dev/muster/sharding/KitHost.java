@@ -47,7 +47,7 @@ final class KitHost<E extends Entity<E>> implements References {
     private boolean isInMemory;
     /** What the present instance is to answer later. */
     private PutOff putOff;
-    /** How often the entity was erased: what a pipe of an earlier life brings home is dropped. */
+    /** How often the entity was erased: what a pipe of an earlier life delivers is dropped. */
     private int lives;
 
     KitHost(Supplier<E> factory, String id, EntitySettings settings) {
@@ -126,7 +126,7 @@ final class KitHost<E extends Entity<E>> implements References {
         return run.written;
     }
 
-    /** Takes what a pipe that begins now brings home. For any thread. */
+    /** Takes what a pipe that begins now delivers. For any thread. */
     Consumer<Supplier<Object>> home() {
         int life = lives;
         return request -> later(() -> {
