@@ -50,7 +50,7 @@ public final class KeptComponents {
 
     private static @Nullable String unknownWithin(JavaType type, Cbor state) {
         try {
-            WireCodec.decodeRequest(type, state.bytes(), "the state");
+            new TypeCodec(type, "the state").decodeWhole(state);
             return null;
         } catch (NotYet unknown) {
             return unknown.getMessage();

@@ -6,7 +6,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +16,19 @@ import java.util.Set;
 final class RequestTypes {
     private final Class<?> entity;
     private final String name;
-    private final Map<String, JavaType> requestsByName = new LinkedHashMap<>();
-    private final Map<Class<?>, JavaType> repliesByRequest = new LinkedHashMap<>();
+    private final Map<String, Declared> byName = new HashMap<>();
+    private final Map<Class<?>, Declared> byClass = new HashMap<>();
+
+    /**
+     * One request, with all that each message of its kind needs.
+     *
+     * @param name its wire name
+     */
+    record Declared(String name, TypeCodec request, TypeCodec reply) {
+        Class<?> type() {
+            return request.type().getRawClass();
+        }
+    }
 
     /** Fails unless each request that the class declares is among those that are handled. */
     RequestTypes(Class<?> entity, Set<Class<?>> handled) {
@@ -39,37 +50,30 @@ final class RequestTypes {
                     WireNames.readable(request) + " is a request and has a version; only what is stored may have one");
         }
         JavaType reply = type.findTypeParameters(Request.class)[1];
-        put(type);
-        shape.addRequest(request);
-        repliesByRequest.put(request, reply);
         String where = WireNames.readable(request);
+        put(new Declared(
+                WireNames.of(request), new TypeCodec(type, where), new TypeCodec(reply, "the reply to " + where)));
+        shape.addRequest(request);
         return name + " request " + WireNames.of(request) + shape.components(type, where) + " -> "
                 + shape.describe(reply, "the reply to " + where);
     }
 
-    /** The type that a request is encoded as. */
-    JavaType requestType(Class<?> request) {
-        JavaType type = requestsByName.get(WireNames.of(request));
-        if (type == null || type.getRawClass() != request) {
+    /** The request of that class. */
+    Declared of(Class<?> request) {
+        Declared declared = byClass.get(request);
+        if (declared == null) {
             throw new UnserializableMessage(name + " has no request " + request.getName());
         }
-        return type;
+        return declared;
     }
 
-    JavaType requestType(Encoded encoded) {
-        JavaType type = requestsByName.get(encoded.name());
-        if (type == null) {
+    /** The request that has come; fails with {@link NotYet} when this release does not know it. */
+    Declared of(Encoded encoded) {
+        Declared declared = byName.get(encoded.name());
+        if (declared == null) {
             throw new NotYet(name + " has no request [" + encoded.name() + "]");
         }
-        return type;
-    }
-
-    JavaType replyType(Class<?> request) {
-        JavaType type = repliesByRequest.get(request);
-        if (type == null) {
-            throw new UnserializableMessage(name + " has no request " + request.getName());
-        }
-        return type;
+        return declared;
     }
 
     /** The type of a request to an entity. One that a generic class of entities declares may have the type parameters of that class. */
@@ -85,15 +89,14 @@ final class RequestTypes {
                 : WireCodec.types().constructType(request);
     }
 
-    private void put(JavaType request) {
-        String wireName = WireNames.of(request.getRawClass());
-        JavaType other = requestsByName.putIfAbsent(wireName, request);
+    private void put(Declared declared) {
+        Declared other = byName.putIfAbsent(declared.name(), declared);
         if (other != null) {
-            throw new IllegalArgumentException(name + " has two requests with the wire name " + wireName + ": "
-                    + other.getRawClass().getName() + " and "
-                    + request.getRawClass().getName()
+            throw new IllegalArgumentException(name + " has two requests with the wire name " + declared.name() + ": "
+                    + other.type().getName() + " and " + declared.type().getName()
                     + "; give one of them another with @Wire");
         }
+        byClass.put(declared.type(), declared);
     }
 
     private static void requireComplete(Class<?> entity, Set<Class<?>> handled) {

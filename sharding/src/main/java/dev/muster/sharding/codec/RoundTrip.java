@@ -22,9 +22,8 @@ public final class RoundTrip {
     /** The request as it would travel. */
     public static Encoded encoded(Class<?> entity, Object request) {
         Class<?> type = request.getClass();
-        String what = WireNames.readable(type);
-        return new Encoded(
-                WireNames.of(type), new Cbor(WireCodec.encode(RequestTypes.typeOf(type, entity), request, what)));
+        TypeCodec codec = new TypeCodec(RequestTypes.typeOf(type, entity), WireNames.readable(type));
+        return new Encoded(WireNames.of(type), codec.encode(request));
     }
 
     /** The same for an entity whose protocol is known. */
@@ -49,8 +48,9 @@ public final class RoundTrip {
 
     private static @Nullable Object there(JavaType type, @Nullable Object value, String what) {
         new WireShape(what).describe(type, what);
-        Cbor encoded = new Cbor(WireCodec.encode(type, value, what));
+        TypeCodec codec = new TypeCodec(type, what);
+        Cbor encoded = codec.encode(value);
         MessageLimit.requireFitHere(what, encoded);
-        return WireCodec.decode(type, encoded.bytes(), what);
+        return codec.decode(encoded);
     }
 }

@@ -19,7 +19,12 @@ final class StoredForms {
     private final Map<String, Form> byName = new HashMap<>();
     private final Map<String, Integer> versions = new LinkedHashMap<>();
 
-    private record Form(JavaType type, Function<Object, Object> upcast) {}
+    /** The two codecs differ in their failures: who writes knows the class, who reads knows the stored name. */
+    private record Form(TypeCodec writing, TypeCodec reading, Function<Object, Object> upcast) {
+        JavaType type() {
+            return writing.type();
+        }
+    }
 
     /**
      * For an entity type.
@@ -38,13 +43,15 @@ final class StoredForms {
 
     /** Adds a form that is written. */
     void addPresent(String plain, JavaType type) {
-        add(plain, type, UnaryOperator.identity());
+        String what = isOfEvents() ? WireNames.readable(type.getRawClass()) : "the state of " + owner;
+        add(plain, new TypeCodec(type, what), UnaryOperator.identity());
         versions.put(plain, WireNames.version(type.getRawClass()));
     }
 
     /** Adds a form that is only read. */
     void addEarlier(String plain, JavaType type, Function<Object, Object> upcast) {
-        add(plain, type, upcast);
+        String what = "the earlier " + kind + " " + name(plain, WireNames.version(type.getRawClass()));
+        add(plain, new TypeCodec(type, what), upcast);
     }
 
     /** Refuses a present form with an earlier version that cannot be read. */
@@ -62,14 +69,14 @@ final class StoredForms {
     }
 
     /** Encodes a thing of a present form. */
-    Encoded encoded(String plain, Object value, String what) {
+    Encoded encoded(String plain, Object value) {
         String name = name(plain, versions.getOrDefault(plain, 1));
         Form form = byName.get(name);
         if (form == null || !form.type().getRawClass().isInstance(value)) {
             throw new UnserializableMessage(
                     owner + " has no " + kind + " " + value.getClass().getName());
         }
-        return new Encoded(name, new Cbor(WireCodec.encode(form.type(), value, what)));
+        return new Encoded(name, form.writing().encode(value));
     }
 
     /** Whether things of that class are read. */
@@ -89,7 +96,7 @@ final class StoredForms {
         }
         boolean isOfForm = form.type().getRawClass().isInstance(value);
         JavaType type = isOfForm ? form.type() : WireCodec.types().constructType(value.getClass());
-        return new Encoded(name, new Cbor(WireCodec.encode(type, value, "the " + kind + " [" + name + "]")));
+        return new Encoded(name, new TypeCodec(type, "the " + kind + " [" + name + "]").encode(value));
     }
 
     /** Encodes a thing of an earlier form, which only an earlier release writes otherwise. */
@@ -100,7 +107,7 @@ final class StoredForms {
             throw new UnserializableMessage(
                     owner + " has no earlier " + kind + " " + value.getClass().getName());
         }
-        return new Encoded(name, new Cbor(WireCodec.encode(form.type(), value, "the earlier " + kind + " " + name)));
+        return new Encoded(name, form.writing().encode(value));
     }
 
     /**
@@ -113,15 +120,14 @@ final class StoredForms {
         if (form == null) {
             throw new UnserializableMessage(owner + " has no " + kind + " [" + stored.name() + "]");
         }
-        String what = "the " + kind + " [" + stored.name() + "] of " + owner;
-        Object value = WireCodec.decode(form.type(), stored.cbor().bytes(), what);
+        Object value = form.reading().decode(stored.cbor());
         if (value == null) {
-            throw new UnserializableMessage(what + " is null");
+            throw new UnserializableMessage(label(stored.name()) + " is null");
         }
         Object present = form.upcast().apply(value);
         if (present == null && !isOfEvents()) {
             throw new UnserializableMessage("the upcastState(...) from "
-                    + WireNames.readable(form.type().getRawClass()) + " has returned null for " + what);
+                    + WireNames.readable(form.type().getRawClass()) + " has returned null for " + label(stored.name()));
         }
         return present;
     }
@@ -138,13 +144,19 @@ final class StoredForms {
         return form == null ? null : form.type();
     }
 
+    private String label(String name) {
+        return "the " + kind + " [" + name + "] of " + owner;
+    }
+
     private boolean isOfEvents() {
         return kind.equals("event");
     }
 
-    private void add(String plain, JavaType type, Function<Object, Object> upcast) {
+    private void add(String plain, TypeCodec writing, Function<Object, Object> upcast) {
+        JavaType type = writing.type();
         String name = name(plain, WireNames.version(type.getRawClass()));
-        Form other = byName.putIfAbsent(name, new Form(type, upcast));
+        Form form = new Form(writing, new TypeCodec(type, label(name)), upcast);
+        Form other = byName.putIfAbsent(name, form);
         if (other != null) {
             throw new IllegalArgumentException(owner + " has two " + kind + "s with the wire name " + name + ": "
                     + other.type().getRawClass().getName() + " and "

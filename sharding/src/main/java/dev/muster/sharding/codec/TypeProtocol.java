@@ -5,6 +5,7 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.codec.RequestTypes.Declared;
 import dev.muster.sharding.codec.Upcasts.Downcast;
 import dev.muster.sharding.forms.Forms;
 import dev.muster.sharding.workflow.Run;
@@ -182,9 +183,8 @@ public final class TypeProtocol {
 
     /** Encodes a request. */
     public Encoded request(Object request) {
-        JavaType type = requests.requestType(request.getClass());
-        String what = WireNames.readable(type.getRawClass());
-        return new Encoded(WireNames.of(type.getRawClass()), new Cbor(WireCodec.encode(type, request, what)));
+        Declared declared = requests.of(request.getClass());
+        return new Encoded(declared.name(), declared.request().encode(request));
     }
 
     /**
@@ -193,8 +193,7 @@ public final class TypeProtocol {
      * @throws NotYet when this release does not know it, or something in it that matters
      */
     public Object request(Encoded encoded) {
-        JavaType type = requests.requestType(encoded);
-        Object value = WireCodec.decodeRequest(type, encoded.cbor().bytes(), WireNames.readable(type.getRawClass()));
+        Object value = requests.of(encoded).request().decodeWhole(encoded.cbor());
         if (value == null) {
             throw new UnserializableMessage("the request [" + encoded.name() + "] of " + name + " is null");
         }
@@ -207,19 +206,17 @@ public final class TypeProtocol {
      * @throws NotYet when this release does not know it
      */
     public Class<?> requestClass(Encoded encoded) {
-        return requests.requestType(encoded).getRawClass();
+        return requests.of(encoded).type();
     }
 
     /** Encodes the reply to a request. */
     public Cbor reply(Class<?> request, @Nullable Object reply) {
-        return new Cbor(
-                WireCodec.encode(requests.replyType(request), reply, "the reply to " + WireNames.readable(request)));
+        return requests.of(request).reply().encode(reply);
     }
 
     /** Decodes the reply to a request. */
     public @Nullable Object reply(Class<?> request, Cbor reply) {
-        return WireCodec.decode(
-                requests.replyType(request), reply.bytes(), "the reply to " + WireNames.readable(request));
+        return requests.of(request).reply().decode(reply);
     }
 
     /** Whether a request of that class may go to an entity of this process as it is: nobody can change it. */
@@ -234,7 +231,7 @@ public final class TypeProtocol {
 
     /** Encodes an event. */
     public Encoded event(Object event) {
-        return events.encoded(WireNames.of(event.getClass()), event, WireNames.readable(event.getClass()));
+        return events.encoded(WireNames.of(event.getClass()), event);
     }
 
     /** The event in the earlier form that the entity's code makes of it, encoded; null if it makes none. */
@@ -284,7 +281,7 @@ public final class TypeProtocol {
 
     /** Encodes the state. */
     public Encoded state(Object value) {
-        return states.encoded(name, value, "the state of " + name);
+        return states.encoded(name, value);
     }
 
     /** What another release has put into a stored state of the present form. */
@@ -310,10 +307,10 @@ public final class TypeProtocol {
 
     private void addRequest(Class<?> request, WireShape shape) {
         entries.add(requests.add(request, shape));
-        if (WireShape.isUnchangeable(requests.requestType(request))) {
+        if (WireShape.isUnchangeable(requests.of(request).request().type())) {
             unchangeable.add(request);
         }
-        if (WireShape.isUnchangeable(requests.replyType(request))) {
+        if (WireShape.isUnchangeable(requests.of(request).reply().type())) {
             unchangeablyAnswered.add(request);
         }
     }

@@ -2,18 +2,14 @@ package dev.muster.sharding.codec;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamWriteConstraints;
-import com.fasterxml.jackson.core.exc.InputCoercionException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.SerializerProvider;
@@ -21,7 +17,6 @@ import com.fasterxml.jackson.databind.cfg.CoercionAction;
 import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
-import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.introspect.AccessorNamingStrategy;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
@@ -51,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * Values of known types as CBOR. Members of sealed families carry their wire name in the property {@code @type}; class names
  * never travel, and Jackson's own annotations are ignored, so that no user class can widen what may be read.
  *
- * <p>What is encoded can be decoded: a value beyond a bound of the reader is refused before it is sent or stored.
+ * <p>A {@link TypeCodec} does the work for one type.
  */
 public final class WireCodec {
     /** How many bytes a value may have, as a message or in the store. */
@@ -63,12 +58,7 @@ public final class WireCodec {
     /** How many characters the key of a map may have. */
     public static final int LONGEST_KEY = 50_000;
 
-    /** Encoded values up to this size hold no key, text or number that is too long for the reader. */
-    private static final int SHORT = 256;
-
-    private static final ObjectMapper MAPPER = mapper();
-
-    private static final ObjectReader REQUESTS = MAPPER.reader().withHandler(new UnknownComponents());
+    static final ObjectMapper MAPPER = mapper();
 
     private WireCodec() {}
 
@@ -76,8 +66,8 @@ public final class WireCodec {
 
     /** Loads the hundreds of classes that the first value needs, so that the first request does not wait for them. */
     public static void warmUp() {
-        JavaType type = types().constructType(Sample.class);
-        decodeRequest(type, encode(type, new Sample(0, "", List.of()), "a sample"), "a sample");
+        TypeCodec codec = TypeCodec.of(Sample.class);
+        codec.decodeWhole(codec.encode(new Sample(0, "", List.of())));
     }
 
     static TypeFactory types() {
@@ -92,74 +82,6 @@ public final class WireCodec {
     public static String storedName(Class<?> type) {
         String name = new WireShape("").describe(types().constructType(type), WireNames.readable(type));
         return WireNames.version(type) == 1 ? name : name + " version " + WireNames.version(type);
-    }
-
-    /** Encodes a value of a type that {@link #storedName} accepts. */
-    public static byte[] encodeValue(Class<?> type, Object value) {
-        return encode(types().constructType(type), value, type.getSimpleName());
-    }
-
-    /** Decodes what {@link #encodeValue} has made. */
-    public static @Nullable Object decodeValue(Class<?> type, byte[] bytes) {
-        return decode(types().constructType(type), bytes, type.getSimpleName());
-    }
-
-    /** Encodes a value; {@code what} names it in the failure. */
-    static byte[] encode(JavaType type, @Nullable Object value, String what) {
-        try {
-            byte[] bytes = MAPPER.writerFor(type).writeValueAsBytes(value);
-            if (bytes.length > LARGEST_VALUE) {
-                throw new UnserializableMessage(
-                        what + " cannot be encoded: it has " + bytes.length + " bytes, more than the " + LARGEST_VALUE
-                                + " that can be sent (muster.largest-message) or stored");
-            }
-            if (bytes.length > SHORT) {
-                requireReadable(bytes);
-            }
-            return bytes;
-        } catch (JsonProcessingException failure) {
-            throw new UnserializableMessage(what + " cannot be encoded: " + failure.getOriginalMessage(), failure);
-        } catch (IOException failure) {
-            throw new UnserializableMessage(what + " cannot be encoded: " + failure.getMessage(), failure);
-        }
-    }
-
-    /** Decodes a value; {@code what} names it in the failure. Null when the bytes say null. */
-    static @Nullable Object decode(JavaType type, byte[] bytes, String what) {
-        return decode(MAPPER.readerFor(type), bytes, what);
-    }
-
-    /**
-     * Decodes a request as {@link #decode} does, but whole or not at all.
-     *
-     * @throws NotYet when it is sound, but has something that this release does not know
-     */
-    static @Nullable Object decodeRequest(JavaType type, byte[] bytes, String what) {
-        try {
-            return decode(REQUESTS.forType(type), bytes, what);
-        } catch (UnserializableMessage unreadable) {
-            if (isUnknown(unreadable.getCause())) {
-                throw new NotYet(String.valueOf(unreadable.getMessage()), unreadable);
-            }
-            throw unreadable;
-        }
-    }
-
-    /** Whether a value could be read, but is none of its type: an enum constant, a member of a family, a component, a number that is too large. */
-    private static boolean isUnknown(@Nullable Throwable failure) {
-        return failure instanceof MismatchedInputException
-                || failure instanceof InputCoercionException
-                || (failure instanceof JsonMappingException && failure.getCause() instanceof InputCoercionException);
-    }
-
-    private static @Nullable Object decode(ObjectReader reader, byte[] bytes, String what) {
-        try {
-            return reader.readValue(bytes);
-        } catch (JsonProcessingException failure) {
-            throw new UnserializableMessage(what + " cannot be decoded: " + failure.getOriginalMessage(), failure);
-        } catch (IOException failure) {
-            throw new UnserializableMessage(what + " cannot be decoded: " + failure.getMessage(), failure);
-        }
     }
 
     /** An encoded value as a tree, to look into it without its types. */
@@ -177,19 +99,6 @@ public final class WireCodec {
             return new Cbor(MAPPER.writeValueAsBytes(tree));
         } catch (JsonProcessingException failure) {
             throw new UnserializableMessage("a value cannot be encoded: " + failure.getOriginalMessage(), failure);
-        }
-    }
-
-    /** Reads every token as {@link #decode} would; Jackson's writer bounds the depth only. */
-    private static void requireReadable(byte[] bytes) throws IOException {
-        try (JsonParser in = MAPPER.getFactory().createParser(bytes)) {
-            for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
-                if (token == JsonToken.VALUE_STRING) {
-                    in.getText();
-                } else if (token.isNumeric()) {
-                    in.getNumberValue();
-                }
-            }
         }
     }
 

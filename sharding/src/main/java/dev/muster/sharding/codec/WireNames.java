@@ -10,6 +10,22 @@ import java.util.regex.Pattern;
 public final class WireNames {
     private static final Pattern ALLOWED = Pattern.compile("[\\p{L}\\p{N}_$.-]{1,100}");
 
+    /** Names are kept, as finding one out takes longer than encoding a small message. */
+    private static final ClassValue<String> OF_CLASS = new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+            return declaredBy(isConstant(type) ? type.getSuperclass() : type);
+        }
+    };
+
+    private static final ClassValue<String> READABLE = new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+            Class<?> outer = type.getEnclosingClass();
+            return outer == null ? type.getSimpleName() : outer.getSimpleName() + "." + type.getSimpleName();
+        }
+    };
+
     private WireNames() {}
 
     /** Whether a type has members with names of their own. Java seals an enum, too, if one of its constants has a body. */
@@ -18,8 +34,11 @@ public final class WireNames {
     }
 
     /** The name under which a class travels: that of {@link Wire}, or the simple name. */
-    public static String of(Class<?> declared) {
-        Class<?> type = isConstant(declared) ? declared.getSuperclass() : declared;
+    public static String of(Class<?> type) {
+        return OF_CLASS.get(type);
+    }
+
+    private static String declaredBy(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         String name = wire == null || wire.value().isEmpty() ? type.getSimpleName() : wire.value();
         if (!ALLOWED.matcher(name).matches()) {
@@ -80,8 +99,7 @@ public final class WireNames {
 
     /** The class as a reader of its source would write it. */
     public static String readable(Class<?> type) {
-        Class<?> outer = type.getEnclosingClass();
-        return outer == null ? type.getSimpleName() : outer.getSimpleName() + "." + type.getSimpleName();
+        return READABLE.get(type);
     }
 
     private static void collect(Class<?> type, List<Class<?>> found) {

@@ -1,6 +1,8 @@
 package dev.muster.sharding.value;
 
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.TypeCodec;
 import dev.muster.sharding.codec.WireCodec;
 import java.util.Objects;
 
@@ -8,6 +10,7 @@ import java.util.Objects;
 public final class ValueCodec<T> {
     private final Class<T> type;
     private final String typeName;
+    private final TypeCodec codec;
 
     /**
      * For one type.
@@ -20,6 +23,7 @@ public final class ValueCodec<T> {
         }
         this.type = type;
         this.typeName = WireCodec.storedName(type);
+        this.codec = TypeCodec.of(type);
     }
 
     /** The stable name of the type, with its version if that is not the first. */
@@ -29,13 +33,13 @@ public final class ValueCodec<T> {
 
     /** Fails with {@link UnserializableMessage} if the value could not be read again. */
     public byte[] encode(T value) {
-        byte[] bytes = WireCodec.encodeValue(type, value);
+        byte[] bytes = codec.encode(value).bytes();
         decode(bytes);
         return bytes;
     }
 
     /** Fails with {@link UnserializableMessage} if the bytes are no value of the type. */
     public T decode(byte[] bytes) {
-        return type.cast(Objects.requireNonNull(WireCodec.decodeValue(type, bytes)));
+        return type.cast(Objects.requireNonNull(codec.decode(new Cbor(bytes))));
     }
 }

@@ -85,15 +85,16 @@ class ExactNumbersTest {
     @Test
     void elements_are_numbers_too() {
         JavaType longs = WireCodec.types().constructCollectionType(List.class, Long.class);
-        byte[] bytes = WireCodec.encode(WireCodec.types().constructType(double[].class), new double[] {1, 2.75}, "it");
+        Cbor bytes =
+                new TypeCodec(WireCodec.types().constructType(double[].class), "it").encode(new double[] {1, 2.75});
 
         assertThatExceptionOfType(UnserializableMessage.class)
-                .isThrownBy(() -> WireCodec.decode(longs, bytes, "it"))
+                .isThrownBy(() -> new TypeCodec(longs, "it").decode(bytes))
                 .withMessageContaining("2.75");
     }
 
     private static Object readAs(Class<?> type, Object stored) {
-        byte[] bytes = WireCodec.encode(WireCodec.types().constructType(stored.getClass()), stored, "the event");
-        return WireCodec.decode(WireCodec.types().constructType(type), bytes, "the event");
+        Cbor bytes = new TypeCodec(WireCodec.types().constructType(stored.getClass()), "the event").encode(stored);
+        return new TypeCodec(WireCodec.types().constructType(type), "the event").decode(bytes);
     }
 }

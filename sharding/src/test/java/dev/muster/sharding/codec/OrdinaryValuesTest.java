@@ -225,7 +225,7 @@ class OrdinaryValuesTest {
         Places places = new Places(Collections.singletonMap(null, 1));
 
         assertThatExceptionOfType(UnserializableMessage.class)
-                .isThrownBy(() -> WireCodec.encode(WireCodec.types().constructType(Places.class), places, "Places"))
+                .isThrownBy(() -> new TypeCodec(WireCodec.types().constructType(Places.class), "Places").encode(places))
                 .withMessage("Places cannot be encoded: a map in it has null for a key");
     }
 
@@ -360,11 +360,11 @@ class OrdinaryValuesTest {
 
     private static @Nullable Object there(JavaType type, Object value) {
         new WireShape("Cart").describe(type, "it");
-        return WireCodec.decode(type, WireCodec.encode(type, value, "it"), "it");
+        return new TypeCodec(type, "it").decode(new TypeCodec(type, "it").encode(value));
     }
 
     private static @Nullable Object readAs(Class<?> type, Object stored) {
-        byte[] bytes = WireCodec.encode(WireCodec.types().constructType(stored.getClass()), stored, "it");
-        return WireCodec.decode(WireCodec.types().constructType(type), bytes, "it");
+        Cbor bytes = new TypeCodec(WireCodec.types().constructType(stored.getClass()), "it").encode(stored);
+        return new TypeCodec(WireCodec.types().constructType(type), "it").decode(bytes);
     }
 }
