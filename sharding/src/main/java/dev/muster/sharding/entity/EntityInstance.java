@@ -38,9 +38,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     private final Activation activation;
     private final Storage storage;
     private final NodeLease lease;
-    private ReplyTo asker = ReplyTo.NOBODY;
-    private @Nullable Class<?> asked;
-    /** The message in hand, as it came: a {@link Delivery}, {@link Fired} or {@link Piped}. */
+    /** The message in hand, as it came: a {@link Delivery}, whose sender may wait for an answer, or one of its own, such as {@link Fired}. */
     private @Nullable Object message;
     /** Begins the write that the outputs in hand end with. */
     private Storage.@Nullable Write write;
@@ -142,9 +140,9 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         }
     }
 
-    /** Carries out what a message leads to that nobody waits for. */
+    /** Carries out what a message leads to that is no {@link Delivery}, so that nobody waits for it. */
     void react(Object inHand, List<Output> outputs) {
-        begin(inHand, ReplyTo.NOBODY, null);
+        message = inHand;
         carryOut(outputs);
     }
 
@@ -153,7 +151,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         if (request == null) {
             return;
         }
-        begin(delivery, delivery.replyTo(), request.getClass());
+        message = delivery;
         Activity activity = entities.observer().handle(activation.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
             carryOut(receive(request));
@@ -190,7 +188,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     /** Tells the entity that it has come into memory, or leaves it; returns the failure if its code throws. */
     @Nullable
     Throwable run(Function<EntityBehavior, List<Output>> code) {
-        begin(null, ReplyTo.NOBODY, null);
+        message = null;
         watched.run(() -> code.apply(behavior)).forEach(output -> output.handledBy(this));
         unwatch(Result.SUCCESS, null);
         return failure;
@@ -232,9 +230,10 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     @Override
     public void reply(Output.Reply output) {
         unwatch(Result.SUCCESS, null);
+        Object inHand = message;
         ReplyTo answered = answered();
-        if (asked != null) {
-            answered.reply(asked, output.value());
+        if (inHand instanceof Delivery delivery && !answered.isTold()) {
+            answered.reply(asked(delivery), output.value());
         }
     }
 
@@ -247,11 +246,11 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     @Override
     public void later(Output.Later output) {
         unwatch(Result.SUCCESS, null);
-        if (message instanceof Delivery delivery && asked != null) {
+        if (message instanceof Delivery delivery) {
             if (putOff == null) {
                 putOff = new PutOff(behavior);
             }
-            putOff.add(output.replies(), delivery, asked);
+            putOff.add(output.replies(), delivery, asked(delivery));
         }
         answered();
     }
@@ -320,16 +319,15 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         timers.arm(fired, delay);
     }
 
-    private void begin(@Nullable Object inHand, ReplyTo from, @Nullable Class<?> request) {
-        message = inHand;
-        asker = from;
-        asked = request;
+    private Class<?> asked(Delivery delivery) {
+        return delivery.request() instanceof Encoded encoded
+                ? entities.hosting().protocol().requestClass(encoded)
+                : delivery.request().getClass();
     }
 
     /** Whoever asked, who is forgotten with that: an idle entity must not hold what it said last. */
     private ReplyTo answered() {
-        ReplyTo answered = asker;
-        asker = ReplyTo.NOBODY;
+        ReplyTo answered = message instanceof Delivery delivery ? delivery.replyTo() : ReplyTo.NOBODY;
         message = null;
         if (relay != null) {
             relay.keeper().putDown();
@@ -351,7 +349,9 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     private void perform(List<Output> outputs) {
         try {
             write = WriteEncoding.of(outputs.get(outputs.size() - 1), entities.hosting(), this, storage);
-            outputs.forEach(output -> output.handledBy(this));
+            for (int index = 0; index < outputs.size(); index++) {
+                outputs.get(index).handledBy(this);
+            }
         } catch (LedgerKeeper.AnswerFailed failed) {
             fail(new Output.Fail(failed.failure()));
         } catch (NotYet reason) {
