@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -42,10 +41,9 @@ public final class Asks implements Extension {
     /** How long an answered ask may be kept, with its reply. */
     private static final Duration LOOK_PERIOD = Duration.ofSeconds(1);
 
-    /** The last that was asked since the last sweep; it knows the one before. */
-    private final AtomicReference<@Nullable PendingAsk<?>> latest = new AtomicReference<>();
+    private final RecentAsks recent = new RecentAsks();
 
-    /** What was open at a sweep. Belongs to the sweep, as do the next two. */
+    /** What was open at a sweep. Belongs to the sweep, as do the next three. */
     private List<PendingAsk<?>> slow = new ArrayList<>();
 
     /** None of these has an earlier deadline. */
@@ -53,6 +51,9 @@ public final class Asks implements Extension {
 
     /** When they were last looked through. */
     private long lookedNanos;
+
+    /** How many of them were open then. */
+    private int openWhenLooked;
 
     private volatile boolean isFull;
     private volatile boolean isOver;
@@ -94,12 +95,7 @@ public final class Asks implements Extension {
             ask.fail(Verdict.OVERLOADED, "this node has " + MOST_OPEN + " requests that are not answered yet");
             return ask;
         }
-        PendingAsk<?> before;
-        do {
-            before = latest.get();
-            ask.follow(before);
-        } while (!latest.compareAndSet(before, ask));
-        if (ask.place() >= LONGEST_STRING) {
+        if (recent.add(ask) >= LONGEST_STRING) {
             sweep();
         }
         if (isOver) {
@@ -184,17 +180,25 @@ public final class Asks implements Extension {
 
     private synchronized void sweep() {
         long now = nanos();
-        for (PendingAsk<?> next = latest.getAndSet(null); next != null; next = next.unfollow()) {
+        for (PendingAsk<?> next = recent.takeAll(); next != null; next = next.unfollow()) {
             if (!hasEnded(next, now)) {
                 slow.add(next);
             }
         }
-        if (soonestNanos <= now || now - lookedNanos >= LOOK_PERIOD.toNanos() || slow.size() > MOST_OPEN) {
+        if (isTimeToLook(now)) {
             soonestNanos = Long.MAX_VALUE;
             slow.removeIf(ask -> hasEnded(ask, now));
             lookedNanos = now;
+            openWhenLooked = slow.size();
         }
         isFull = slow.size() > MOST_OPEN;
+    }
+
+    /** Looking whenever they have doubled costs little for each ask, and lets answered ones go before the garbage collector has to copy them. */
+    private boolean isTimeToLook(long now) {
+        return soonestNanos <= now
+                || now - lookedNanos >= LOOK_PERIOD.toNanos()
+                || slow.size() > Math.min(2 * openWhenLooked, MOST_OPEN);
     }
 
     private boolean hasEnded(PendingAsk<?> ask, long now) {

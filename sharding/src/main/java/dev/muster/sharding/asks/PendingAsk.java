@@ -42,10 +42,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     /** What other nodes call it; 0 if it has not left this one. */
     private volatile long number;
 
-    /** Those that were asked before it and have not been swept; and how many they are. */
+    /** The one that was asked before it, until they are swept. */
     private @Nullable PendingAsk<?> earlier;
-
-    private int place;
 
     PendingAsk(Asks asks, AskTarget target, String entityId, Class<?> request, Terms terms) {
         super(terms.activity());
@@ -164,14 +162,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return number;
     }
 
-    /** For {@link Asks}, before another thread can see it. */
+    /** For {@link RecentAsks}, before another thread can see it. */
     void follow(@Nullable PendingAsk<?> before) {
         earlier = before;
-        place = before == null ? 1 : before.place + 1;
-    }
-
-    int place() {
-        return place;
     }
 
     /** The one before, which it forgets, lest one that stays open keeps all before it in memory. */
