@@ -79,6 +79,12 @@ public final class Observers implements Extension {
         return isTiming;
     }
 
+    /** Whether this thread is in a trace. Each request asks it, and the JIT would not inline {@link #tracer} before a tracer's class is loaded. */
+    boolean isInTrace() {
+        Tracer present = tracer;
+        return present != null && present.isInTrace();
+    }
+
     @Nullable
     Tracer tracer() {
         return tracer;

@@ -5,11 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Begins the activities of one entity type. Each is null if it is neither timed nor part of a trace, as most are. Thread safe. */
 public final class TypeObserver {
+    /** Of each kind of step. */
+    private static final int MOST_TIMED_PER_SECOND = 20_000;
+
     private final Observers observers;
     private final String entityType;
-    private final Sampling asks = new Sampling();
-    private final Sampling handlings = new Sampling();
-    private final Sampling recoveries = new Sampling();
+    private final Sampling asks = new Sampling(1, MOST_TIMED_PER_SECOND);
+    private final Sampling handlings = new Sampling(1, MOST_TIMED_PER_SECOND);
+    private final Sampling recoveries = new Sampling(1, MOST_TIMED_PER_SECOND);
 
     TypeObserver(Observers observers, String entityType) {
         this.observers = observers;
@@ -57,13 +60,12 @@ public final class TypeObserver {
     }
 
     private @Nullable Activity sent(Kind kind, String entityId, Class<?> request, int weight) {
-        Tracer tracer = observers.tracer();
-        boolean isTraced = tracer != null && tracer.isInTrace();
-        if (weight == 0 && !isTraced) {
+        Tracer tracer = observers.isInTrace() ? observers.tracer() : null;
+        if (weight == 0 && tracer == null) {
             return null;
         }
         Step step = new Step(kind, entityType, entityId, request.getSimpleName());
-        return new Activity(observers, step, weight, () -> tracer != null && isTraced ? tracer.begin(step) : null);
+        return new Activity(observers, step, weight, () -> tracer == null ? null : tracer.begin(step));
     }
 
     private @Nullable Activity received(

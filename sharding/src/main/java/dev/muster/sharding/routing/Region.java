@@ -168,6 +168,12 @@ public final class Region implements AskTarget {
         return held;
     }
 
+    /** Time has passed for the entities of this node. */
+    void tick(long nowNanos) {
+        entities.tick(nowNanos);
+        hotKeys.tick(nowNanos);
+    }
+
     /** Time has passed: asks again for the owners that messages wait for. */
     void askAgain(long nowNanos) {
         if (heldMessages() > 0) {

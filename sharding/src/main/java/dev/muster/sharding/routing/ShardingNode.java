@@ -362,7 +362,7 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     void tick(long nowNanos) {
-        regions.values().forEach(region -> region.entities().tick(nowNanos));
+        regions.values().forEach(region -> region.tick(nowNanos));
         observers.tick(nowNanos);
     }
 

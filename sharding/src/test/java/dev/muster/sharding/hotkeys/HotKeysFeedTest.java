@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class HotKeysFeedTest {
@@ -39,5 +40,22 @@ final class HotKeysFeedTest {
             assertThat(shards[shard]).isLessThanOrEqualTo(shards[7]);
         }
         assertThat(hottest.get(0).perSecond() - hottest.get(0).uncertainty()).isLessThan(shards[7] * 1.1);
+    }
+
+    @Test
+    void no_rate_falls_when_fewer_messages_are_counted_under_high_load() {
+        HotKeysFeed feed = new HotKeysFeed(2);
+        feed.tick(0);
+        for (int message = 0; message < 1_000_000; message++) {
+            feed.record("early", 0);
+        }
+        feed.tick(TimeUnit.SECONDS.toNanos(1));
+
+        for (int message = 0; message < 1_000_000; message++) {
+            feed.record("late", 1);
+        }
+
+        double[] shards = feed.shardsPerSecond();
+        assertThat(shards[1] / shards[0]).isGreaterThan(0.8); // more when this runs slowly, as the early ones decay
     }
 }

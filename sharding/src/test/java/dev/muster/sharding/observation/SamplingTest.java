@@ -9,14 +9,15 @@ import org.junit.jupiter.api.Test;
 
 class SamplingTest {
     private static final long SECOND = 1_000_000_000;
+    private static final int MOST_PER_SECOND = 20_000;
 
-    private final Sampling sampling = new Sampling();
+    private final Sampling sampling = new Sampling(1, MOST_PER_SECOND);
 
     @Test
     void up_to_the_limit_each_step_is_timed() {
-        secondWith(Sampling.MOST_PER_SECOND);
+        secondWith(MOST_PER_SECOND);
 
-        assertThat(secondWith(Sampling.MOST_PER_SECOND).getCount()).isEqualTo(Sampling.MOST_PER_SECOND);
+        assertThat(secondWith(MOST_PER_SECOND).getCount()).isEqualTo(MOST_PER_SECOND);
     }
 
     @Test
@@ -25,7 +26,7 @@ class SamplingTest {
 
         IntSummaryStatistics timed = secondWith(1_000_000);
 
-        assertThat(timed.getCount()).isBetween(Sampling.MOST_PER_SECOND / 2L, (long) Sampling.MOST_PER_SECOND);
+        assertThat(timed.getCount()).isBetween(MOST_PER_SECOND / 2L, (long) MOST_PER_SECOND);
         assertThat(timed.getSum()).isCloseTo(1_000_000, withinPercentage(10));
     }
 
@@ -35,6 +36,14 @@ class SamplingTest {
         secondWith(10);
 
         assertThat(secondWith(10).getCount()).isEqualTo(10);
+    }
+
+    @Test
+    void no_weight_is_below_the_least() {
+        Sampling sparse = new Sampling(16, MOST_PER_SECOND);
+        sparse.adapt(SECOND);
+
+        assertThat(IntStream.range(0, 10_000).map(step -> sparse.next())).containsOnly(0, 16);
     }
 
     private IntSummaryStatistics secondWith(int steps) {
