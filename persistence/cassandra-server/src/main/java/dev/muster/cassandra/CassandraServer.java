@@ -179,8 +179,9 @@ public final class CassandraServer implements AutoCloseable {
     private static String classPath() {
         Path jars = jars();
         if (!Files.isDirectory(jars)) {
-            throw new IllegalStateException("Cassandra's jars are not in " + jars
-                    + "; ./mvnw -Pserver -pl persistence/cassandra-server process-classes puts them there");
+            throw new IllegalStateException(
+                    "Cassandra's jars are not in " + jars
+                            + "; Maven has to build persistence/cassandra-server in the same run: add -am to -pl, and -Pserver to -DskipTests");
         }
         return classes() + File.pathSeparator + jars.resolve("*");
     }
