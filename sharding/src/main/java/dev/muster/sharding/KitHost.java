@@ -5,6 +5,7 @@ import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PutOff;
 import dev.muster.sharding.behavior.References;
+import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.codec.RoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
@@ -42,6 +43,9 @@ final class KitHost<E extends Entity<E>> implements References {
     private final KitIdleness idleness;
     /** What waits to be handled: requests brought home by pipes, and those that the entity sent itself. */
     private final Queue<Runnable> inbox = new ConcurrentLinkedQueue<>();
+
+    /** Belongs to the node, so it survives passivation but not a restart. */
+    private StuckWorkflows stuck = new StuckWorkflows();
 
     private EntityBehavior behavior;
     private boolean isInMemory;
@@ -155,6 +159,7 @@ final class KitHost<E extends Entity<E>> implements References {
     void restartAt(Instant now) {
         leaveMemory();
         time.startAt(now);
+        stuck = new StuckWorkflows();
         recover();
     }
 
@@ -175,6 +180,11 @@ final class KitHost<E extends Entity<E>> implements References {
     @Override
     public Instant now() {
         return time.now();
+    }
+
+    @Override
+    public StuckWorkflows stuck() {
+        return stuck;
     }
 
     String persistenceId() {
@@ -313,6 +323,7 @@ final class KitHost<E extends Entity<E>> implements References {
 
     private PutOff start() {
         behavior.open(id, this);
+        behavior.handlers().attach(protocol, keeper::reminders);
         store.restore(behavior);
         idleness.used();
         KitRun run = new KitRun(this, behavior, store, keeper, time).carryOut(behavior.activate());

@@ -22,8 +22,10 @@ import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.behavior.TaggedAnswers;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.ledger.Reminders;
 import dev.muster.sharding.workflow.Awaited;
 import dev.muster.sharding.workflow.Phase;
 import dev.muster.sharding.workflow.Progress;
@@ -36,6 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -224,7 +227,14 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
 
     /** An answer that cannot be kept comes again, until another release does better. */
     @Override
-    public Effect<Void> replied(String turn, @Nullable Object reply) {
+    public Supplier<Effect<?>> replied(String turn, @Nullable Object reply) {
+        return () -> keepReply(turn, reply);
+    }
+
+    @Override
+    public void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {}
+
+    private Effect<Void> keepReply(String turn, @Nullable Object reply) {
         try {
             return worked(Integer.parseInt(turn), reply);
         } catch (Unkept thrown) {

@@ -1,7 +1,9 @@
 package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.Upcasts;
+import dev.muster.sharding.ledger.Reminders;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -126,12 +128,19 @@ public final class Handlers {
         reactions().tagged = answers;
     }
 
+    /** See {@link TaggedAnswers#attach}. Does nothing unless the entity is a workflow. */
+    public void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
+        if (reactions != null && reactions.tagged != null) {
+            reactions.tagged.attach(protocol, reminders);
+        }
+    }
+
     /** What is to be done about the reply to a message; null if nothing. */
     @Nullable
     Supplier<Effect<?>> toReply(String tag, Object message, @Nullable Object reply) {
         TaggedAnswers tagged = tagged(tag);
         if (tagged != null) {
-            return () -> tagged.replied(tag, reply);
+            return tagged.replied(tag, reply);
         }
         var handler = reactions == null ? null : reactions.replies.get(message.getClass());
         return handler == null ? null : () -> handler.apply(message, reply);

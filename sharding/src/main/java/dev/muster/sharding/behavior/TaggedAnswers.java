@@ -2,20 +2,34 @@ package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.ledger.Reminders;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What an entity does about the answers to messages that it has stored with a tag, by which it knows them. */
+/** Handles the answers to stored messages that carry a tag. Workflows tag each message with the step that sent it. */
 public interface TaggedAnswers {
     /**
-     * Looks whether the entity can take an answer now. May be called at any time.
+     * Called by the host once, before recovery.
      *
-     * @throws NotYet when this release does not know what the message was about; its answer comes again
+     * @param reminders returns the entity's stored reminders, or null if it never had any
+     */
+    void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders);
+
+    /**
+     * Checks that this release knows the tag.
+     *
+     * @throws NotYet if it does not; the answer is delivered again later
      */
     void requireKnown(String tag);
 
-    /** The receiver has replied. */
-    Effect<Void> replied(String tag, @Nullable Object reply);
+    /**
+     * Returns the handler for a reply.
+     *
+     * @throws NotYet if the reply cannot be accepted now; it is delivered again later
+     */
+    Supplier<Effect<?>> replied(String tag, @Nullable Object reply);
 
-    /** The receiver has refused the message. */
+    /** Handles the receiver's rejection. */
     Effect<Void> rejected(String tag, String reason);
 }

@@ -61,6 +61,10 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         this.storage = storage;
         this.lease = entities.lease();
         this.behavior = entities.hosting().open(activation.entityId());
+        behavior.handlers()
+                .attach(
+                        entities.hosting().protocol(),
+                        () -> relay == null ? null : relay.keeper().reminders());
     }
 
     @Override
