@@ -70,6 +70,49 @@ public abstract class Entity<E extends Entity<E>> {
         behavior.handlers().addRejection(sent, (message, reason) -> handler.apply((Q) message, reason));
     }
 
+    /**
+     * Accepts a request in the form that an earlier release used, and converts it to one that has a handler. Call this in the constructor of the
+     * entity that receives the request. It applies to stored messages and reminders, which may be read many releases after they were written, and to
+     * requests from callers of the earlier release during a rollout. The sender's {@link #onReply} and {@link #onRejected} get the converted request.
+     *
+     * <pre>{@code
+     * @Wire(version = 2) public record Credit(long cents, String currency) implements Request<Shop, Void> {}
+     * @Wire("Credit") record FirstCredit(long euros) {}
+     *
+     * upcastRequest(FirstCredit.class, Credit.class, old -> new Credit(old.euros() * 100, "EUR"));
+     * }</pre>
+     *
+     * <p>Both forms have the reply type of {@code present}. The upcast can be removed once no such request is pending; until then, a release without
+     * it is refused at start.
+     *
+     * @param earlier a record with the wire name, version and components that the request had
+     * @param present a request for which this entity has a handler
+     * @param upcast must have no side effects, because it runs on any thread and possibly more than once. If it throws or returns null, an ask fails
+     *     with {@link UnserializableMessage}, and a stored request stays pending
+     * @throws IllegalStateException when {@code earlier} already has an upcast, or the constructor has returned
+     */
+    protected final <O, Q extends Request<E, ?>> void upcastRequest(
+            Class<O> earlier, Class<Q> present, Function<? super O, ? extends Q> upcast) {
+        behavior.upcasts().request(earlier, present, request -> upcast.apply(earlier.cast(request)));
+    }
+
+    /**
+     * Stores messages and reminders of a new form in an earlier one while a release serves, or may come back, that cannot read the new form. Call this
+     * in the constructor of the entity that receives the request, together with the {@link #upcastRequest} for the way back. Without it, a request
+     * that would store such a message or reminder waits until the rollout is over. Requests sent by {@code ask} and {@code tell} are not converted.
+     *
+     * <pre>{@code
+     * downcastRequest(Credit.class, FirstCredit.class, credit -> new FirstCredit(credit.cents() / 100));
+     * }</pre>
+     *
+     * @param downcast must have no side effects and must not return null; it runs in the handler of the sender
+     * @throws IllegalStateException when {@code present} already has a downcast, or the constructor has returned
+     */
+    protected final <Q extends Request<E, ?>, O> void downcastRequest(
+            Class<Q> present, Class<O> earlier, Function<? super Q, ? extends O> downcast) {
+        behavior.upcasts().requestDowncast(present, earlier, request -> downcast.apply(present.cast(request)));
+    }
+
     /** Answers with {@code value}. */
     protected final <R> Effect<R> reply(R value) {
         return new Effect.Reply<>(value);

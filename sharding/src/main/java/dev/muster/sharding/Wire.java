@@ -25,6 +25,6 @@ public @interface Wire {
      */
     String value() default "";
 
-    /** The version of an event or a state, from 1. */
+    /** The version of an event, a state or a request, from 1. See {@link Entity#upcastRequest} for requests. */
     int version() default 1;
 }

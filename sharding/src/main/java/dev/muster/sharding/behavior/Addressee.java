@@ -16,4 +16,11 @@ public interface Addressee {
      * @throws UnserializableMessage when the entity has no such request, or it cannot be encoded
      */
     Encoded encoded(Object request);
+
+    /**
+     * Checks a request that an entity on another node is going to store.
+     *
+     * @throws dev.muster.sharding.codec.NotYet when a release that serves, or may come back, could not deliver it
+     */
+    default void requireReadable(String senderType, Encoded request) {}
 }

@@ -108,7 +108,7 @@ public final class LedgerKeeper {
 
     private boolean settles(RequestKey key, Delivery delivery, Object request, long nowMillis) {
         Answered before = ledger == null ? null : ledger.find(key);
-        if (before != null && before.request().equals(WireNames.of(request.getClass()))) {
+        if (before != null && protocol.isSameRequest(before.request(), request.getClass())) {
             delivery.replyTo().answer(before.answer());
         } else if (before != null) {
             refuse(
@@ -161,6 +161,14 @@ public final class LedgerKeeper {
     /** Whether what is in hand has a key, so that it must be stored that it is done. */
     public boolean isInHand() {
         return inHand != null;
+    }
+
+    /** The class of the request being handled, if its reply is stored; otherwise null. */
+    public @Nullable Class<?> repliesTo() {
+        if (inHand instanceof Keyed asked) {
+            return asked.request();
+        }
+        return inHand instanceof Sent sent ? sent.request() : null;
     }
 
     /** Whether one of the entity's messages will never be sent again. */

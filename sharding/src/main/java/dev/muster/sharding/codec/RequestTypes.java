@@ -4,13 +4,18 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.Upcasts.Downcast;
+import dev.muster.sharding.codec.Upcasts.RequestUpcast;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The requests of one entity type and their replies, as its class declares them. Immutable once its {@link TypeProtocol} is made. */
 final class RequestTypes {
@@ -18,23 +23,32 @@ final class RequestTypes {
     private final String name;
     private final Map<String, Declared> byName = new HashMap<>();
     private final Map<Class<?>, Declared> byClass = new HashMap<>();
+    private final Map<Class<?>, Downcast> downcasts = new HashMap<>();
 
     /**
-     * One request, with all that each message of its kind needs.
+     * One form of a request.
      *
-     * @param name its wire name
+     * @param name its wire name; from the second version on it includes the version, as in {@code Add@2}
+     * @param type the class whose handler gets it, which for an earlier form is the result of the upcast
+     * @param upcast null for a form that has its own handler
      */
-    record Declared(String name, TypeCodec request, TypeCodec reply) {
-        Class<?> type() {
-            return request.type().getRawClass();
-        }
-    }
+    record Declared(
+            String name,
+            Class<?> type,
+            TypeCodec request,
+            TypeCodec reply,
+            @Nullable Function<Object, Object> upcast) {}
 
-    /** Fails unless each request that the class declares is among those that are handled. */
-    RequestTypes(Class<?> entity, Set<Class<?>> handled) {
+    /** Fails unless each request that the class declares is handled or upcast. */
+    RequestTypes(Class<?> entity, Set<Class<?>> handled, Set<Class<?>> upcast) {
         this.entity = entity;
         this.name = WireNames.of(entity);
-        requireComplete(entity, handled);
+        requireComplete(entity, handled, upcast);
+    }
+
+    /** The name under which a request is sent and stored. */
+    static String wireName(Class<?> request) {
+        return StoredForms.name(WireNames.of(request), WireNames.version(request));
     }
 
     /** Checks a request, and returns its line of the protocol. */
@@ -45,17 +59,79 @@ final class RequestTypes {
             throw new IllegalArgumentException(WireNames.readable(request) + " has a handler in " + name
                     + " but is not a record without type parameters; requests must be");
         }
-        if (WireNames.version(request) != 1) {
-            throw new IllegalArgumentException(
-                    WireNames.readable(request) + " is a request and has a version; only what is stored may have one");
-        }
         JavaType reply = type.findTypeParameters(Request.class)[1];
         String where = WireNames.readable(request);
-        put(new Declared(
-                WireNames.of(request), new TypeCodec(type, where), new TypeCodec(reply, "the reply to " + where)));
+        Declared declared = new Declared(
+                wireName(request),
+                request,
+                new TypeCodec(type, where),
+                new TypeCodec(reply, "the reply to " + where),
+                null);
+        put(declared);
+        byClass.put(request, declared);
         shape.addRequest(request);
-        return name + " request " + WireNames.of(request) + shape.components(type, where) + " -> "
-                + shape.describe(reply, "the reply to " + where);
+        return name + " request " + describe(declared, where, shape);
+    }
+
+    /** Checks an earlier form of a request that was {@linkplain #add added}, and returns its line of the protocol. */
+    String addEarlier(Class<?> earlier, RequestUpcast upcast, WireShape shape) {
+        String where = WireNames.readable(earlier);
+        if (!earlier.isRecord() || earlier.getTypeParameters().length > 0) {
+            throw new IllegalArgumentException(
+                    where + ", which " + name + " upcasts, must be a record without type parameters");
+        }
+        Declared present = byClass.get(upcast.present());
+        if (present == null) {
+            throw new IllegalArgumentException(name + " upcasts " + where + " to "
+                    + WireNames.readable(upcast.present()) + ", which has no handler; add on("
+                    + upcast.present().getSimpleName() + ".class, ...)");
+        }
+        TypeCodec codec = new TypeCodec(WireCodec.types().constructType(earlier), where);
+        Declared declared = new Declared(wireName(earlier), present.type(), codec, present.reply(), upcast.function());
+        put(declared);
+        return name + " earlier request " + describe(declared, where, shape);
+    }
+
+    /** Checks and adds a downcast to a form that was {@linkplain #addEarlier added}. */
+    void addDowncast(Class<?> present, Downcast downcast) {
+        Declared earlier = byName.get(wireName(downcast.earlier()));
+        if (earlier == null
+                || earlier.type() != present
+                || earlier.request().type().getRawClass() != downcast.earlier()) {
+            throw new IllegalArgumentException(name + " downcasts " + WireNames.readable(present) + " to "
+                    + WireNames.readable(downcast.earlier()) + "; declare upcastRequest(...) for the way back, too");
+        }
+        downcasts.put(present, downcast);
+    }
+
+    /** Encodes a request in its earlier form; null if it has no downcast. */
+    @Nullable
+    Encoded downcast(Object request) {
+        Downcast downcast = downcasts.get(request.getClass());
+        if (downcast == null) {
+            return null;
+        }
+        Declared earlier = Objects.requireNonNull(byName.get(wireName(downcast.earlier())));
+        Object value = downcast.function().apply(request);
+        if (value == null) {
+            throw new UnserializableMessage(
+                    "the downcastRequest(...) of " + WireNames.readable(request.getClass()) + " returned null");
+        }
+        return new Encoded(earlier.name(), earlier.request().encode(value));
+    }
+
+    /** The wire names of all forms that reach the handler of a class. */
+    List<String> namesOf(Class<?> request) {
+        return byName.values().stream()
+                .filter(declared -> declared.type() == request)
+                .map(Declared::name)
+                .sorted()
+                .toList();
+    }
+
+    private static String describe(Declared declared, String where, WireShape shape) {
+        return declared.name() + shape.components(declared.request().type(), where) + " -> "
+                + shape.describe(declared.reply().type(), "the reply to " + where);
     }
 
     /** The request of that class. */
@@ -93,16 +169,16 @@ final class RequestTypes {
         Declared other = byName.putIfAbsent(declared.name(), declared);
         if (other != null) {
             throw new IllegalArgumentException(name + " has two requests with the wire name " + declared.name() + ": "
-                    + other.type().getName() + " and " + declared.type().getName()
+                    + other.request().type().getRawClass().getName() + " and "
+                    + declared.request().type().getRawClass().getName()
                     + "; give one of them another with @Wire");
         }
-        byClass.put(declared.type(), declared);
     }
 
-    private static void requireComplete(Class<?> entity, Set<Class<?>> handled) {
+    private static void requireComplete(Class<?> entity, Set<Class<?>> handled, Set<Class<?>> upcast) {
         for (Class<?> protocol : protocols(entity, handled)) {
             for (Class<?> request : WireNames.leaves(protocol)) {
-                if (!handled.contains(request)) {
+                if (!handled.contains(request) && !upcast.contains(request)) {
                     throw new IllegalArgumentException(entity.getSimpleName() + " has no handler for "
                             + request.getSimpleName() + "; add on(" + request.getSimpleName()
                             + ".class, ...) to its constructor");

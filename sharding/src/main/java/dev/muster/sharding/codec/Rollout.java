@@ -17,6 +17,7 @@ public final class Rollout {
     private static final State NONE = new State(null, false);
 
     private volatile State state = NONE;
+    private volatile List<OtherRelease> others = List.of();
 
     private record State(@Nullable Forms reader, boolean isUnderWay) {}
 
@@ -72,6 +73,61 @@ public final class Rollout {
         return reader == null
                 ? encoded
                 : readable(encoded, new Reading(reader)::unknownInState, () -> protocol.earlierState(value));
+    }
+
+    /** Whether stored requests and replies have to be checked against another release. */
+    public boolean hasOtherReleases() {
+        return !others.isEmpty();
+    }
+
+    /**
+     * Chooses the form in which a request to this type is stored: the earlier one, if it has a downcast and another release cannot read the
+     * present one. Whether the result can be stored is decided by {@link #requireReadableRequest}, after the handler has returned.
+     */
+    public Encoded request(TypeProtocol protocol, Object request, Encoded present) {
+        if (others.isEmpty()
+                || unknownInRequest(protocol.name(), protocol.name(), present).isEmpty()) {
+            return present;
+        }
+        Encoded earlier = protocol.earlierRequest(request);
+        return earlier == null ? present : earlier;
+    }
+
+    /**
+     * Checks a message or reminder that an entity of the type {@code sender} is about to store.
+     *
+     * @throws NotYet when another release could not deliver it
+     */
+    public void requireReadableRequest(String sender, String receiver, Encoded request) {
+        unknownInRequest(sender, receiver, request).ifPresent(unknown -> {
+            throw notYet(unknown);
+        });
+    }
+
+    /**
+     * Checks the reply to a message or to a request with an idempotency key, which an entity of this type is about to store.
+     *
+     * @throws NotYet when another release could not decode it
+     */
+    public void requireReadableReply(TypeProtocol protocol, Class<?> request, Cbor reply) {
+        for (OtherRelease other : others) {
+            for (String name : protocol.requestNames(request)) {
+                other.unknownInReply(protocol.name(), name, reply).ifPresent(unknown -> {
+                    throw notYet(unknown);
+                });
+            }
+        }
+    }
+
+    /** Sets the releases that have to read the requests and replies that are stored from now on. */
+    public void setOtherReleases(List<OtherRelease> releases) {
+        others = List.copyOf(releases);
+    }
+
+    private Optional<String> unknownInRequest(String sender, String receiver, Encoded request) {
+        return others.stream()
+                .flatMap(other -> other.unknownInRequest(sender, receiver, request).stream())
+                .findFirst();
     }
 
     private static Encoded readable(

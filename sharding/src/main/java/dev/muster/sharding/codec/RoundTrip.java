@@ -23,7 +23,7 @@ public final class RoundTrip {
     public static Encoded encoded(Class<?> entity, Object request) {
         Class<?> type = request.getClass();
         TypeCodec codec = new TypeCodec(RequestTypes.typeOf(type, entity), WireNames.readable(type));
-        return new Encoded(WireNames.of(type), codec.encode(request));
+        return new Encoded(RequestTypes.wireName(type), codec.encode(request));
     }
 
     /** The same for an entity whose protocol is known. */

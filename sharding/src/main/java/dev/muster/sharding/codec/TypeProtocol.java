@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** What one entity type accepts, answers and stores: the allow-list of its requests, replies, events and state. Immutable. */
@@ -52,9 +53,11 @@ public final class TypeProtocol {
         this.name = WireNames.of(entity);
         this.events = new StoredForms(name, "event");
         this.states = new StoredForms(name, "state");
-        this.requests = new RequestTypes(entity, handled);
+        this.requests = new RequestTypes(entity, handled, upcasts.requests().keySet());
         WireShape shape = new WireShape(name);
         handled.forEach(request -> addRequest(request, shape));
+        upcasts.requests().forEach((earlier, upcast) -> entries.add(requests.addEarlier(earlier, upcast, shape)));
+        upcasts.requestDowncasts().forEach(requests::addDowncast);
         this.isDurable = isDurable(entity);
         this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entity);
         if (Workflow.class.isAssignableFrom(entity)) {
@@ -188,20 +191,57 @@ public final class TypeProtocol {
     }
 
     /**
-     * Decodes a request.
+     * Decodes a request, and upcasts it if it has an earlier form.
      *
      * @throws NotYet when this release does not know it, or something in it that matters
      */
     public Object request(Encoded encoded) {
-        Object value = requests.of(encoded).request().decodeWhole(encoded.cbor());
+        Declared declared = requests.of(encoded);
+        Object value = declared.request().decodeWhole(encoded.cbor());
         if (value == null) {
             throw new UnserializableMessage("the request [" + encoded.name() + "] of " + name + " is null");
         }
-        return value;
+        Function<Object, Object> upcast = declared.upcast();
+        return upcast == null ? value : upcast(encoded.name(), value, upcast);
+    }
+
+    private Object upcast(String earlierName, Object earlier, Function<Object, Object> upcast) {
+        String label = "the upcastRequest(...) for [" + earlierName + "] of " + name;
+        Object present;
+        try {
+            present = upcast.apply(earlier);
+        } catch (Throwable thrown) { // user code, which runs outside of the boundary around handlers
+            throw new UnserializableMessage(label + " threw " + thrown, thrown);
+        }
+        if (present == null) {
+            throw new UnserializableMessage(label + " returned null");
+        }
+        return present;
+    }
+
+    /** Encodes a request in the earlier form that its downcast makes; null if it has none. */
+    @Nullable
+    Encoded earlierRequest(Object request) {
+        return requests.downcast(request);
+    }
+
+    /** The wire names of a request and of the earlier forms that are upcast to it. */
+    List<String> requestNames(Class<?> request) {
+        return requests.namesOf(request);
     }
 
     /**
-     * Of which class an encoded request is.
+     * Whether a reply that was stored for an idempotency key belongs to a request of this class, or to an earlier form of it.
+     *
+     * @param storedName the wire name stored with the reply, which has no version
+     */
+    public boolean isSameRequest(String storedName, Class<?> request) {
+        return storedName.equals(WireNames.of(request))
+                || requestNames(request).stream().map(Forms::plain).anyMatch(storedName::equals);
+    }
+
+    /**
+     * The class of an encoded request, after its upcast if it has one.
      *
      * @throws NotYet when this release does not know it
      */

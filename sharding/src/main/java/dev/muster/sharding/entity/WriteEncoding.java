@@ -68,13 +68,13 @@ final class WriteEncoding {
             trace = trace.isEmpty() || hosting.abilities().includeTraces() ? trace : TraceContext.NONE;
         }
         LedgerKeeper keeper = behavior.wanted().isEmpty() ? instance.keeper() : instance.keeping();
-        return keeper == null
-                ? LedgerPart.NOTHING
-                : keeper.begin(
-                        behavior,
-                        hosting.references().now(),
-                        hosting.abilities().includeMessages(),
-                        trace);
+        if (keeper == null) {
+            return LedgerPart.NOTHING;
+        }
+        LedgerPart part = keeper.begin(
+                behavior, hosting.references().now(), hosting.abilities().includeMessages(), trace);
+        ReleaseGate.check(hosting, behavior.wanted(), part, keeper.repliesTo());
+        return part;
     }
 
     /** The same with all that was remembered before. */

@@ -27,6 +27,9 @@ public final class Comparison {
     private final List<Finding> findings = new ArrayList<>();
     private final Set<String> compared = new HashSet<>();
 
+    /** Whether the reader has ignored a component, which is harmless in an event but makes it refuse a request. */
+    private boolean hasUnreadComponent;
+
     /**
      * Between two releases.
      *
@@ -77,7 +80,7 @@ public final class Comparison {
                 written.components(),
                 read.components()));
         writer.requests().forEach((name, request) -> {
-            if (!reader.requests().containsKey(name) && !request.components().isEmpty()) {
+            if (reader.readableRequest(name) == null && !request.components().isEmpty()) {
                 successor(writer.requests(), request, reader.requests())
                         .ifPresent(successor -> add(
                                 Severity.SOME,
@@ -98,6 +101,32 @@ public final class Comparison {
         return List.copyOf(findings);
     }
 
+    /** Whether the reader accepts every value of a request that the writer may have stored. False if either does not have the request. */
+    public boolean readsEveryRequest(String name) {
+        Forms.Request written = writer.readableRequest(name);
+        Forms.Request read = reader.readableRequest(name);
+        if (written == null || read == null) {
+            return false;
+        }
+        findings.clear();
+        compared.clear();
+        hasUnreadComponent = false;
+        record(new Place("the request " + name, ""), written.components(), read.components());
+        return findings.isEmpty() && !hasUnreadComponent;
+    }
+
+    /** Whether the reader decodes every reply to a request that the writer may have stored. True if either does not have the request. */
+    public boolean readsEveryReply(String name) {
+        Forms.Request written = writer.readableRequest(name);
+        Forms.Request read = reader.readableRequest(name);
+        findings.clear();
+        compared.clear();
+        if (written != null && read != null) {
+            value(new Place("the reply to " + name, ""), written.reply(), read.reply());
+        }
+        return findings.isEmpty();
+    }
+
     private interface Requests {
         void compare(String name, Forms.Request written, Forms.Request read);
     }
@@ -105,12 +134,13 @@ public final class Comparison {
     private void forEachRequest(Requests requests) {
         findings.clear();
         compared.clear();
-        writer.requests().forEach((name, request) -> {
-            Forms.Request known = reader.requests().get(name);
-            if (known != null) {
-                requests.compare(name, request, known);
+        for (String name : writer.readableRequests()) {
+            Forms.Request written = writer.readableRequest(name);
+            Forms.Request read = reader.readableRequest(name);
+            if (written != null && read != null) {
+                requests.compare(name, written, read);
             }
-        });
+        }
     }
 
     private void state(String name, TypeUse type) {
@@ -142,6 +172,7 @@ public final class Comparison {
             if (present != null) {
                 value(place.component(name), type, present);
             } else {
+                hasUnreadComponent = true;
                 successor(written, type, read)
                         .ifPresent(successor -> add(
                                 Severity.SOME,

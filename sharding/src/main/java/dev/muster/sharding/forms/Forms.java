@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Forms {
     private static final Pattern LINE = Pattern.compile(
-            "(?<owner>\\S+) (?<kind>earlier event|earlier state|event|state|request|record|enum|family|apply)(?<rest>.*)",
+            "(?<owner>\\S+) (?<kind>earlier event|earlier state|earlier request|event|state|request|record|enum|family|apply)(?<rest>.*)",
             Pattern.DOTALL);
     private static final Pattern NAMED = Pattern.compile(" (?<name>[^(\\[ ]+)(?<body>.*)", Pattern.DOTALL);
 
@@ -28,6 +28,7 @@ public final class Forms {
     private final String owner;
     private final SortedSet<String> lines = new TreeSet<>();
     private final SortedMap<String, Request> requests = new TreeMap<>();
+    private final SortedMap<String, Request> earlierRequests = new TreeMap<>();
     /** By the name under which they are stored, with the version. */
     private final SortedMap<String, Map<String, TypeUse>> events = new TreeMap<>();
 
@@ -88,10 +89,11 @@ public final class Forms {
         String name = named.group("name");
         String body = named.group("body");
         switch (kind) {
-            case "request" -> {
+            case "request", "earlier request" -> {
                 int arrow = body.lastIndexOf(" -> ");
                 if (arrow > 0) {
-                    requests.put(
+                    SortedMap<String, Request> target = kind.equals("request") ? requests : earlierRequests;
+                    target.put(
                             name,
                             new Request(
                                     components(body.substring(0, arrow)), TypeUse.parse(body.substring(arrow + 4))));
@@ -224,12 +226,31 @@ public final class Forms {
     }
 
     /** The name without its version. */
-    static String plain(String name) {
+    public static String plain(String name) {
         return name.replaceFirst("@\\d+$", "");
     }
 
     SortedMap<String, Request> requests() {
         return requests;
+    }
+
+    /** The names of the requests that this release accepts, including those that it upcasts. */
+    public SortedSet<String> readableRequests() {
+        SortedSet<String> names = new TreeSet<>(requests.keySet());
+        names.addAll(earlierRequests.keySet());
+        return names;
+    }
+
+    /** The form in which a request is read; null if this release neither handles nor upcasts it. */
+    @Nullable
+    Request readableRequest(String name) {
+        Request present = requests.get(name);
+        return present == null ? earlierRequests.get(name) : present;
+    }
+
+    /** Whether this is the protocol of a workflow. */
+    public boolean isWorkflow() {
+        return requests.containsKey("Workflow.Start");
     }
 
     /** What is written, by its stored name. */

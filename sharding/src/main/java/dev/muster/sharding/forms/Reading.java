@@ -10,15 +10,41 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** Whether a release reads one stored value as it was meant. It passes over components that it does not know. */
+/** Whether a release reads one stored value as it was meant. It ignores unknown components, except in a request, where they must be empty. */
 public final class Reading {
     private static final String FAMILY_MEMBER = "@type";
 
     private final Forms reader;
+    private final boolean isStrict;
 
     /** By that release. */
     public Reading(Forms reader) {
+        this(reader, false);
+    }
+
+    private Reading(Forms reader, boolean isStrict) {
         this.reader = reader;
+        this.isStrict = isStrict;
+    }
+
+    /** The part of a request that makes the release refuse it; empty if it accepts the request. */
+    public Optional<String> unknownInRequest(String name, JsonNode request) {
+        Forms.Request form = reader.readableRequest(name);
+        String label = "the request " + name + " of " + reader.owner();
+        return form == null
+                ? Optional.of(label)
+                : new Reading(reader, true)
+                        .inComponents(form.components(), request)
+                        .map(part -> part + " in " + label);
+    }
+
+    /** The part of a reply that the release cannot decode; empty if it can, or if it does not have the request and so never gets the reply. */
+    public Optional<String> unknownInReply(String requestName, JsonNode reply) {
+        Forms.Request form = reader.readableRequest(requestName);
+        if (form == null) {
+            return Optional.empty();
+        }
+        return in(form.reply(), reply).map(part -> part + " in the reply to " + requestName + " of " + reader.owner());
     }
 
     /**
@@ -42,10 +68,30 @@ public final class Reading {
     }
 
     private Optional<String> inComponents(Map<String, TypeUse> components, JsonNode value) {
+        if (isStrict) {
+            for (Map.Entry<String, JsonNode> part : value.properties()) {
+                String name = part.getKey();
+                if (!name.equals(FAMILY_MEMBER) && !components.containsKey(name) && !isBlank(part.getValue())) {
+                    return Optional.of("the component " + name);
+                }
+            }
+        }
         return first(components.entrySet(), component -> {
             JsonNode part = value.get(component.getKey());
             return part == null ? Optional.empty() : in(component.getValue(), part);
         });
+    }
+
+    /** Whether a value is null, false, zero or empty. The decoder of requests skips an unknown component with such a value. */
+    private static boolean isBlank(JsonNode value) {
+        if (value.isNumber()) {
+            return Double.isFinite(value.doubleValue()) && value.decimalValue().signum() == 0;
+        }
+        if (value.isContainerNode()) {
+            return value.isEmpty();
+        }
+        return value.isNull()
+                || (value.isBoolean() ? !value.booleanValue() : value.asText().isEmpty());
     }
 
     private Optional<String> in(TypeUse type, JsonNode value) {

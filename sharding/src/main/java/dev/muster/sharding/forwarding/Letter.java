@@ -7,6 +7,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.EntityName;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -29,6 +30,8 @@ public record Letter(String type, String id, String name, byte[] value) {
     public static <E extends Entity<E>> Letter of(EntityRef<E> to, Request<E, ?> request) {
         Addressee receiver = (Addressee) to;
         Encoded encoded = receiver.encoded(request);
+        // The forwarder may be on a node of the other release, which takes the bytes as they are.
+        receiver.requireReadable(WireNames.of(Forwarder.class), encoded);
         return new Letter(
                 receiver.name().type(),
                 receiver.name().id(),

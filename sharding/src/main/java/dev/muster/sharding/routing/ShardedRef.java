@@ -84,7 +84,15 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
     public Encoded encoded(Object request) {
         region.protocol().requireRemembers();
         region.hosting().requireFence();
-        return region.hosting().encoded(request);
+        Encoded present = region.hosting().encoded(request);
+        return region.hosting().rollout().request(region.protocol(), request, present);
+    }
+
+    @Override
+    public void requireReadable(String senderType, Encoded request) {
+        region.hosting()
+                .rollout()
+                .requireReadableRequest(senderType, region.hosting().typeName(), request);
     }
 
     /** One of the attempts of a request that runs once; together they are one activity. */

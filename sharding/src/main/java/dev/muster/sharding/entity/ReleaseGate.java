@@ -1,0 +1,52 @@
+package dev.muster.sharding.entity;
+
+import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.codec.Rollout;
+import dev.muster.sharding.delivery.Answer;
+import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.ledger.LedgerEntry;
+import dev.muster.sharding.ledger.LedgerPart;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Holds back a write whose messages, reminders or replies another release could not read. Events and states are checked when they are encoded. */
+final class ReleaseGate {
+    private ReleaseGate() {}
+
+    /**
+     * Checks the ledger entries of one write.
+     *
+     * @param requested the messages and reminders that the handler created; those that are only stored again have been checked before
+     * @param written the new ledger entries of the write, which include the reply
+     * @param repliesTo the class of the request whose reply is stored; null if none is
+     * @throws NotYet when the write has to wait until the rollout is over
+     */
+    static void check(Hosting hosting, List<LedgerEntry> requested, LedgerPart written, @Nullable Class<?> repliesTo) {
+        Rollout rollout = hosting.rollout();
+        if (!rollout.hasOtherReleases()) {
+            return;
+        }
+        String type = hosting.typeName();
+        for (LedgerEntry entry : requested) {
+            if (entry instanceof LedgerEntry.Outgoing message) {
+                rollout.requireReadableRequest(type, message.to().type(), message.message());
+            } else if (entry instanceof LedgerEntry.Reminder reminder) {
+                rollout.requireReadableRequest(type, type, reminder.request());
+            }
+        }
+        if (repliesTo != null) {
+            written.answers().forEach(answered -> checkReply(hosting, repliesTo, answered.answer()));
+            for (LedgerEntry entry : written.entries()) {
+                if (entry instanceof LedgerEntry.Incoming incoming) {
+                    checkReply(hosting, repliesTo, incoming.answer());
+                }
+            }
+        }
+    }
+
+    private static void checkReply(Hosting hosting, Class<?> request, Answer answer) {
+        if (answer.verdict() == Verdict.SUCCESS) {
+            hosting.rollout().requireReadableReply(hosting.protocol(), request, answer.value());
+        }
+    }
+}
