@@ -1,7 +1,8 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.Addressee;
-import dev.muster.sharding.workflow.Progress;
+import dev.muster.sharding.workflow.Saga;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Steps that span several entities or outside services, and what undoes them when a later one is refused. Whatever dies in between, it goes on where it
@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * node.entity(Transfer.class, "17").ask(Transfer.start(new Plan("ann", "bob", 500)));
  * }</pre>
  *
- * <p>The steps run in the order of their declaration. Their functions only say what to do, and may run again: they must not change anything, nor block.
+ * <p>The steps run in the order of their declaration. A step function can run more than once, so it must have no side
+ * effects and must not block: return an action and let Muster perform it. If the function throws anything or returns
+ * null, the workflow is {@code STUCK} with that reason and tries again with back-off. It still answers {@link #status},
+ * {@link #retry}, {@link #skip} and {@link #undo}.
  *
  * @param <W> the class itself
  * @param <P> what a workflow is started with: a record
@@ -64,16 +67,10 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @Wire("Workflow.Late")
     record Late<W extends Workflow<W, P>, P>(int turn) implements Request<W, Void> {}
 
-    /** A call to the outside is over. */
+    /** An attempt at a call has ended. A definite outcome is passed through the node's {@code StepResults}. */
     @Wire("Workflow.Returned")
     record Returned<W extends Workflow<W, P>, P>(int turn, int before, String failure, boolean isRefused)
-            implements Request<W, Void> {
-        static <W extends Workflow<W, P>, P> Returned<W, P> of(Progress at, @Nullable Throwable failure) {
-            boolean isRefused = failure instanceof RequestRejected;
-            String text = failure == null ? "" : isRefused ? String.valueOf(failure.getMessage()) : failure.toString();
-            return new Returned<>(at.turn(), at.failures(), text, isRefused);
-        }
-    }
+            implements Request<W, Void> {}
 
     @Wire("Workflow.Forget")
     record Forget<W extends Workflow<W, P>, P>() implements Request<W, Void> {}
@@ -102,7 +99,10 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return new AwaitEnd<>();
     }
 
-    /** Has a workflow try again now what has failed. */
+    /**
+     * Retries a failed step now. If a call has succeeded but its result was never stored and is no longer in memory,
+     * this repeats the call with the same key.
+     */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> retry() {
         return new Retry<>();
     }
@@ -116,9 +116,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return new Skip<>(step);
     }
 
-    /** Has a workflow undo what it has done, as soon as it is clear what has become of the present step. */
+    /**
+     * Compensates the completed steps, as soon as the outcome of the current step is known. A step that has succeeded
+     * but is stuck because its result cannot be kept is compensated too, with a plan that lacks that result.
+     */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undo(String reason) {
-        return new Undo<>(reason);
+        return new Undo<>(wellFormed(reason));
     }
 
     /** Erases a workflow that is over; then its id may be used again. Refused before the end. */
@@ -134,11 +137,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException when there is a step with that name, or the workflow is constructed
      */
     protected final <R> WorkflowStep<P, R> step(String name, Function<? super P, WorkflowAction<R>> action) {
-        return add(new WorkflowStep<>(name, action), name);
+        return add(new WorkflowStep<>(name, null, action), name);
     }
 
     /**
-     * Declares a step that waits until somebody sends this workflow a request of a type of its own. It may come before the step.
+     * Declares a step that waits for a signal: a request of a type that no other step uses. A signal that arrives before
+     * its step is stored, and {@code keep} receives it when the workflow reaches the step.
      *
      * <pre>{@code
      * public record Approve(String by) implements Request<Purchase, Void> {}
@@ -149,18 +153,19 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException when another step waits for the same type
      */
     protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> request) {
-        WorkflowStep<P, Q> step =
-                add(new WorkflowStep<>(name, plan -> new WorkflowAction<>(new WorkflowAction.Receive())), name);
+        WorkflowStep<P, Q> step = add(
+                new WorkflowStep<>(name, request, plan -> new WorkflowAction<>(new WorkflowAction.Receive())), name);
         if (behavior().handled().contains(request)) {
             throw new IllegalStateException(getClass().getSimpleName() + " has two uses for " + request.getSimpleName()
                     + ", one of them at the step [" + name + "]; give each step that waits a request of its own");
         }
-        on(request, value -> runner.received(name, step, value));
+        on(request, value -> runner.received(step, value));
         return step;
     }
 
     private <R> WorkflowStep<P, R> add(WorkflowStep<P, R> step, String name) {
         behavior().handlers().requireConstructor("the step [" + name + "]");
+        Unicode.requireWellFormed("the name of a step", name);
         if (name.isEmpty() || steps.putIfAbsent(name, step) != null) {
             throw new IllegalStateException(getClass().getSimpleName() + " must have one step with the name [" + name
                     + "], and names must not be empty");
@@ -168,7 +173,16 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return step;
     }
 
-    /** Erases each workflow when it has been over for a while; to be called in the constructor. Default: it stays until {@link #forget}. */
+    private static String wellFormed(String reason) {
+        return Unicode.truncate(Objects.requireNonNullElse(reason, ""), Saga.LONGEST_REASON);
+    }
+
+    /**
+     * Erases each workflow some time after it has ended; call this in the constructor. By default it stays until
+     * {@link #forget}.
+     *
+     * @param time zero or less means at once, and one that is too long to represent means never
+     */
     protected final void forgetAfter(Duration time) {
         behavior().handlers().requireConstructor("forgetAfter(...)");
         runner.forgetAfter(time);
@@ -181,7 +195,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Calls a service outside, again if it fails: see {@link WorkflowStep#retry}. A stage that fails with {@link RequestRejected} is a refusal.
+     * Calls an outside service. A stage that fails with {@link RequestRejected} is a refusal. Any other failure, anything
+     * that {@code service} throws, and a stage that takes longer than a minute count as a failed attempt with an unknown
+     * outcome: see {@link WorkflowStep#retry}.
      *
      * @param service gets a key for the service to know the call by: the same for each attempt, and no other call has it. Must not block
      */
@@ -189,9 +205,10 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return new WorkflowAction<>(new WorkflowAction.Call(service));
     }
 
-    /** Waits for a time. */
+    /** Waits for a time. Zero or less means no wait, and a time that is too long to represent means forever. */
     protected final WorkflowAction<Void> pause(Duration time) {
-        return new WorkflowAction<>(new WorkflowAction.Pause(now().plus(time)));
+        return new WorkflowAction<>(
+                new WorkflowAction.Pause(Objects.requireNonNull(time, "the time of a pause must not be null")));
     }
 
     /** Does nothing; what is kept of it is null. */
@@ -199,9 +216,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return new WorkflowAction<>(new WorkflowAction.Nothing());
     }
 
-    /** Refuses to go on: what was done is undone. */
+    /**
+     * Refuses to go on, so the completed steps are compensated. If an earlier attempt at this step made a call whose
+     * outcome is unknown, the workflow is {@code STUCK} instead.
+     */
     protected final <R> WorkflowAction<R> refuse(String reason) {
-        return new WorkflowAction<>(new WorkflowAction.Refuse(reason));
+        return new WorkflowAction<>(new WorkflowAction.Refuse(wellFormed(reason)));
     }
 
     /**
@@ -218,7 +238,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return List.copyOf(steps.keySet());
     }
 
-    /** Calls again who was called when the workflow left memory. */
+    /** Resumes the work that was in progress when the workflow left memory. */
     @Override
     protected final void onActivate() {
         runner.resume();

@@ -3,9 +3,7 @@ package dev.muster.sharding;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.delivery.EntityName;
 import dev.muster.sharding.workflow.Awaited;
-import java.time.Instant;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -32,20 +30,9 @@ public final class WorkflowAction<R> {
 
     record Ask(EntityName to, Encoded message) implements Kind {}
 
-    record Call(Function<String, ? extends CompletionStage<?>> service) implements Kind {
-        /** Makes the call of a step; what the user's code throws fails the stage. */
-        CompletionStage<?> start(String key, String step) {
-            try {
-                return Objects.requireNonNull(
-                        service.apply(key),
-                        () -> "the call of [" + step + "] must return a CompletionStage, returned null");
-            } catch (RuntimeException thrown) {
-                return CompletableFuture.failedStage(thrown);
-            }
-        }
-    }
+    record Call(Function<String, ? extends CompletionStage<?>> service) implements Kind {}
 
-    record Pause(Instant until) implements Kind {}
+    record Pause(Duration time) implements Kind {}
 
     record Receive() implements Kind {}
 

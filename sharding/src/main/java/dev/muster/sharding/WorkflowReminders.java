@@ -6,10 +6,10 @@ import dev.muster.sharding.Workflow.Late;
 import dev.muster.sharding.WorkflowAction.Call;
 import dev.muster.sharding.WorkflowAction.Kind;
 import dev.muster.sharding.WorkflowAction.Pause;
+import dev.muster.sharding.WorkflowAction.Receive;
 import dev.muster.sharding.workflow.Awaited;
 import dev.muster.sharding.workflow.Progress;
 import java.time.Duration;
-import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** The reminders that are stored with a write which takes a workflow from one progress to the next. */
@@ -17,19 +17,30 @@ record WorkflowReminders(Persisted<?> write, Progress before, Progress next) {
     /** An attempt that takes longer counts as failed. Its answer still counts when it comes. */
     private static final Duration LONGEST_CALL = Duration.ofMinutes(1);
 
+    /** A workflow that waits for a signal wakes up this rarely, to notice that a release has changed its step. */
+    private static final long MIN_RECHECK_MILLIS = Duration.ofDays(1).toMillis();
+
+    /** A stuck workflow that waits for an entity renews its entry in the list of stuck workflows this often. */
+    private static final long MIN_RELISTING_MILLIS = 60_000;
+
     private static final String NEXT = "workflow: next";
     private static final String DEADLINE = "workflow: deadline";
     private static final String END = "workflow: end";
 
-    /** Has the workflow come back when there is something to do, wherever it is by then. */
-    void comeBack(Kind kind, Instant now, long pauseMillis) {
+    /** Schedules the next wake-up. */
+    void comeBack(Kind kind, long nowMillis, long pauseMillis) {
         Due<?, ?> due = new Due<>(next.turn());
         if (next.awaited() == Awaited.TIME && kind instanceof Pause pause) {
-            write.remindAt(NEXT, pause.until(), due);
+            write.remind(NEXT, pause.time(), due);
         } else if (next.awaited() == Awaited.CALL && kind instanceof Call) {
-            write.remindAt(NEXT, now.plus(LONGEST_CALL), due);
+            write.remind(NEXT, LONGEST_CALL, due);
+        } else if (next.awaited() == Awaited.VALUE && kind instanceof Receive) {
+            long waitedMillis = nowMillis - next.sinceMillis();
+            write.remind(NEXT, Duration.ofMillis(Math.max(MIN_RECHECK_MILLIS, waitedMillis / 4)), due);
         } else if (next.failures() > 0 && (next.failures() != before.failures() || next.turn() != before.turn())) {
-            write.remindAt(NEXT, now.plusMillis(pauseMillis), due);
+            write.remind(NEXT, Duration.ofMillis(pauseMillis), due);
+        } else if (next.isStuck() && next.awaited() == Awaited.ANSWER && !next.hasUnkeptResult()) {
+            write.remind(NEXT, Duration.ofMillis(Math.max(MIN_RELISTING_MILLIS, pauseMillis)), due);
         } else if (isTimed(before) && !isTimed(next)) {
             write.cancelReminder(NEXT);
         }
@@ -51,6 +62,6 @@ record WorkflowReminders(Persisted<?> write, Progress before, Progress next) {
     }
 
     private static boolean isTimed(Progress at) {
-        return at.awaited() == Awaited.TIME || at.awaited() == Awaited.CALL || at.awaited() == Awaited.RETRY;
+        return at.isStuck() || (at.awaited() != Awaited.ANSWER && at.awaited() != Awaited.NONE);
     }
 }

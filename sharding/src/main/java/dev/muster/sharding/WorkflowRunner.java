@@ -15,9 +15,13 @@ import dev.muster.sharding.WorkflowAction.Ask;
 import dev.muster.sharding.WorkflowAction.Call;
 import dev.muster.sharding.WorkflowAction.Kind;
 import dev.muster.sharding.WorkflowAction.Nothing;
+import dev.muster.sharding.WorkflowAction.Receive;
 import dev.muster.sharding.WorkflowAction.Refuse;
 import dev.muster.sharding.WorkflowAction.Thrown;
+import dev.muster.sharding.WorkflowCode.Kept;
 import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.behavior.StepResults;
+import dev.muster.sharding.behavior.StepResults.Result;
 import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.behavior.TaggedAnswers;
 import dev.muster.sharding.codec.Encoded;
@@ -43,36 +47,33 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs the steps of a {@link Workflow}: tells the {@link Saga} what has happened, and stores together where that leads and what it takes, which is a
- * message, a reminder or a call. Not thread safe: the workflow owns it.
+ * Runs the steps of a {@link Workflow}. Each input goes to the {@link Saga}, and the new progress is stored in one write
+ * with the message or reminder that it needs. A call starts after that write has committed.
+ *
+ * <p>No handler fails because of user code: {@link WorkflowCode} turns its failures into progress that can be stored.
+ * When a step has succeeded but its result cannot be kept, the result stays where it is and is offered again after each
+ * pause. A signal stays in {@link WorkflowSignals}, a reply with the entity that gave it, and the value of a call in the
+ * node's {@link StepResults}.
+ *
+ * <p>The workflow sends itself {@link Retry} when there is something to look at. Unlike {@link Due}, that request is
+ * harmless if it arrives late or twice. Not thread safe: the workflow owns it.
  */
 final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
-    /** One whose step is missing is listed for so long after it has come into memory. */
-    private static final Duration MISSES = Duration.ofHours(2);
+    /** How long a workflow whose step is missing stays listed after it was last active. */
+    private static final Duration MISSING_STEP_LISTING = Duration.ofHours(2);
 
-    /** One whose answer cannot be kept is listed for so long after it has come. It comes again sooner. */
-    private static final Duration UNKEPT = Duration.ofMinutes(2);
+    /** After this many writes of a result have not committed, the workflow stores that it is stuck instead. */
+    private static final int MAX_UNCONFIRMED_WRITES = 3;
 
     private final Workflow<W, P> workflow;
     private final Map<String, WorkflowStep<P, ?>> steps;
     private final Waiting<WorkflowStatus> watchers = new Waiting<>();
     private @Nullable Duration kept;
-    /** What the call has returned whose {@link Returned} is being handled. */
-    private @Nullable Object returned;
-
-    /** The user's code has not put into the plan what has come of a step. */
-    private static final class Unkept extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
-        private final RuntimeException why;
-
-        Unkept(RuntimeException why) {
-            super(why);
-            this.why = why;
-        }
-    }
+    private @Nullable WorkflowCode code;
+    private @Nullable WorkflowSignals signals;
+    private @Nullable WorkflowAttempt attempt;
 
     WorkflowRunner(Workflow<W, P> workflow, Map<String, WorkflowStep<P, ?>> steps) {
         this.workflow = workflow;
@@ -88,7 +89,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         handle(Retry.class, asked -> retry());
         handle(Skip.class, skip -> skip(skip.step()));
         handle(Undo.class, undo -> undo(undo.reason()));
-        handle(Due.class, due -> advance(saga -> saga.due(due.turn(), millis())));
+        handle(Due.class, due -> due(due.turn()));
         handle(Late.class, late -> late(late.turn()));
         handle(Returned.class, this::returned);
         handle(Forget.class, asked -> forget());
@@ -113,23 +114,48 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return plan;
     }
 
-    /** Calls again who was called when the workflow left memory. */
+    @Override
+    public void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
+        code = new WorkflowCode(self(), protocol);
+        signals = new WorkflowSignals(protocol, reminders);
+    }
+
+    /** Continues after activation with whatever no reminder or stored message will trigger soon. */
     void resume() {
         Progress at = run().progress();
         WorkflowStep<P, ?> step = steps.get(at.step());
         if (isUnknown(at)) {
             LOG.warn("{} cannot go on: {}", self(), Saga.missing(at.step()));
-            list(status(), true, MISSES);
-        } else if (step != null && at.awaited() == Awaited.CALL && decide(step, at, plan()) instanceof Call call) {
+            list(status(), MISSING_STEP_LISTING);
+        } else if (at.isStuck()) {
+            list(status(), listingTime(new Saga(rules(), at).pauseMillis()));
+        }
+        if (isWaitingInVain(at) || (at.awaited() == Awaited.CALL && pendingResult() != null)) {
+            workflow.behavior().turn().request(new Output.Pipe(pipe -> pipe.accept(() -> new Retry<W, P>())));
+        } else if (step != null
+                && at.awaited() == Awaited.CALL
+                && code().decide(step, at.phase(), plan()) instanceof Call call) {
             begin(call, run());
         }
+    }
+
+    /** Returns whether the workflow is stored as waiting for a signal, and that no longer matches the code. */
+    private boolean isWaitingInVain(Progress at) {
+        if (at.awaited() != Awaited.VALUE) {
+            return false;
+        }
+        WorkflowStep<P, ?> step = steps.get(at.step());
+        return step == null
+                ? !at.isStuck()
+                : step.signal() == null || at.isStuck() || signals().has(at.step());
     }
 
     private Effect<WorkflowStatus> start(P plan) {
         P before = run().plan();
         if (before == null) {
-            return goOn(run().startedWith(plan, millis()), plan, saga -> saga.start(millis()))
-                    .thenReply(this::statusOf);
+            Run<P> started = run().startedWith(plan, millis());
+            code().requireStorable(started);
+            return goOn(started, plan, saga -> saga.start(millis())).thenReply(this::statusOf);
         }
         return before.equals(plan) || encoded(before).equals(encoded(plan)) // arrays are equal then, too
                 ? workflow.reply(status())
@@ -140,17 +166,51 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return Persisted.addressee(workflow.self()).encoded(new Start<W, P>(plan));
     }
 
-    /** Somebody has sent what a step waits for. */
-    Effect<Void> received(String name, WorkflowStep<P, ?> step, Object value) {
-        return new Saga(rules(), run().progress()).takes(name)
-                ? goOn(run(), step.kept(plan(), value), saga -> saga.received(name, millis()))
-                        .thenDone()
-                : workflow.reject(self() + " does not wait at the step [" + name + "]: " + status());
+    /** Handles the signal of a {@code waitFor} step, which may be the current step or a later one. */
+    Effect<Void> received(WorkflowStep<P, ?> step, Request<?, ?> signal) {
+        String name = step.name();
+        Progress at = run().progress();
+        boolean isCurrent = name.equals(at.step());
+        boolean isStored = at.phase() == Phase.RUNNING
+                && !at.done().contains(name)
+                && signals().has(name);
+        boolean isRedelivery = isStored && signals().isRedelivery(name, signal, millis());
+        boolean isDuplicate = isStored && !isRedelivery && !(isCurrent && at.isStuck());
+        if (!isRedelivery && (isDuplicate || !new Saga(rules(), at).takes(name))) {
+            return workflow.reject(self() + " does not wait at the step [" + name + "]: " + status());
+        }
+        if (!isStored && !step.keeps()) {
+            return advance(saga -> saga.received(name, millis()));
+        }
+        Consumer<Saga> input = saga -> {};
+        if (isCurrent && !isRedelivery) {
+            Kept<P> kept = code().keep(step, run(), plan(), signal);
+            String failure = kept.failure();
+            if (failure == null) {
+                return goOn(run(), kept.plan(), saga -> saga.received(name, millis()))
+                        .thenDone();
+            }
+            input = saga -> saga.blocked(failure);
+        }
+        Persisted<Run<P>> write = goOn(run(), plan(), input);
+        signals().store(write, name, signal, millis() - at.sinceMillis());
+        return write.thenDone();
     }
 
     private Effect<WorkflowStatus> retry() {
-        return run().progress().awaited() == Awaited.RETRY
-                ? goOn(run(), plan(), Saga::retry).thenReply(this::statusOf)
+        Progress at = run().progress();
+        Result result = pendingResult();
+        if (result != null) {
+            return accept(result).thenReply(this::statusOf);
+        }
+        if (isWaitingInVain(at)) {
+            return goOn(run(), plan(), saga -> saga.due(at.turn(), millis())).thenReply(this::statusOf);
+        }
+        if (at.awaited() == Awaited.RETRY || (at.awaited() == Awaited.NONE && at.hasUnkeptResult())) {
+            return goOn(run(), plan(), Saga::retry).thenReply(this::statusOf);
+        }
+        return at.awaited() == Awaited.ANSWER && at.hasUnkeptResult()
+                ? workflow.reply(status()) // the reply is about to be delivered again
                 : workflow.reject(self() + " has nothing to try again: " + status());
     }
 
@@ -168,9 +228,21 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private Effect<WorkflowStatus> undo(String reason) {
-        Phase phase = run().progress().phase();
+        Progress at = run().progress();
+        Phase phase = at.phase();
         if (phase == Phase.NEW || phase == Phase.DONE) {
             return workflow.reject(self() + " cannot be undone: " + status());
+        }
+        if (at.hasUnkeptResult()) {
+            Result result = pendingResult();
+            P plan = result == null || result.refusal() != null
+                    ? plan()
+                    : keep(result.value()).plan();
+            return goOn(run(), plan, saga -> {
+                        saga.giveUp(reason, millis());
+                        saga.worked(at.turn(), millis());
+                    })
+                    .thenReply(this::statusOf);
         }
         return phase == Phase.RUNNING
                 ? goOn(run(), plan(), saga -> saga.giveUp(reason, millis())).thenReply(this::statusOf)
@@ -190,60 +262,106 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return advance(saga -> saga.late(turn, reason, millis()));
     }
 
-    private Effect<Void> returned(Returned<?, ?> call) {
-        Object value = returned;
-        returned = null;
-        if (call.isRefused()) {
-            return advance(saga -> saga.refused(call.turn(), call.failure(), millis()));
-        }
-        if (!call.failure().isEmpty()) {
-            return advance(saga -> saga.failed(call.turn(), call.before(), call.failure()));
-        }
-        try {
-            return worked(call.turn(), value);
-        } catch (Unkept thrown) {
-            return advance(saga -> saga.unkept(call.turn(), thrown.why.toString()));
-        }
-    }
-
-    private Effect<Void> worked(int turn, @Nullable Object value) {
+    private Effect<Void> due(int turn) {
         Progress at = run().progress();
-        WorkflowStep<P, ?> step = steps.get(at.step());
-        if (turn != at.turn() || step == null) {
+        if (turn != at.turn()) {
             return workflow.done();
         }
-        P next = at.phase() == Phase.RUNNING ? kept(step, at, plan(), value) : plan();
-        return goOn(run(), next, saga -> saga.worked(turn, millis())).thenDone();
+        Result result = pendingResult();
+        if (result != null) {
+            return accept(result).thenDone();
+        }
+        WorkflowStep<P, ?> step = steps.get(at.step());
+        boolean needsSignalNow = at.phase() == Phase.RUNNING
+                && at.awaited() == Awaited.TIME
+                && step != null
+                && step.signal() != null; // a release has replaced the pause
+        return advance(needsSignalNow ? Saga::retry : saga -> saga.due(turn, millis()));
     }
 
-    /** Stored messages are known by their turn. */
+    private Effect<Void> returned(Returned<?, ?> call) {
+        if (call.turn() != run().progress().turn()) {
+            return workflow.done();
+        }
+        Result result = pendingResult();
+        if (result != null) {
+            return accept(result).thenDone();
+        }
+        return call.isRefused() || call.failure().isEmpty()
+                ? workflow.done() // of an earlier run with the same id
+                : advance(saga -> saga.failed(call.turn(), call.before(), call.failure()));
+    }
+
+    /** Returns the outcome of the current step if it has arrived on this node and is not stored yet. */
+    private @Nullable Result pendingResult() {
+        return steps.containsKey(run().progress().step()) ? results().get(keyOf(run())) : null;
+    }
+
+    private Persisted<Run<P>> accept(Result result) {
+        Progress at = run().progress();
+        String key = keyOf(run());
+        String refusal = result.refusal();
+        if (refusal != null) {
+            Persisted<Run<P>> write = goOn(run(), plan(), saga -> saga.refused(at.turn(), refusal, millis()));
+            afterCommit(() -> results().remove(key));
+            return write;
+        }
+        afterCommit(result::confirmWrite);
+        if (at.phase() == Phase.RUNNING && result.beginWrite() >= MAX_UNCONFIRMED_WRITES) {
+            String reason = "the result of [" + at.step() + "] has not been written in several attempts; either the"
+                    + " store fails the write, or another release that is still running cannot read the new plan";
+            return goOn(run(), plan(), saga -> saga.unkept(reason, true));
+        }
+        Kept<P> kept = keep(result.value());
+        String failure = kept.failure();
+        if (failure == null) {
+            return goOn(run(), kept.plan(), saga -> saga.worked(at.turn(), millis()));
+        }
+        if (kept.isUnstorable()) {
+            results().holdSoftly(key);
+        }
+        return goOn(run(), plan(), saga -> saga.unkept(failure, !kept.isUnstorable()));
+    }
+
+    /** Puts a result of the current step into the plan. The results of compensations are ignored. */
+    private Kept<P> keep(@Nullable Object value) {
+        Progress at = run().progress();
+        return at.phase() == Phase.RUNNING
+                ? code().keep(Objects.requireNonNull(steps.get(at.step())), run(), plan(), value)
+                : new Kept<>(plan(), null, false);
+    }
+
+    /** The tag of a stored message is the turn that sent it. */
     @Override
     public void requireKnown(String turn) {
         Progress at = run().progress();
         if (Integer.parseInt(turn) == at.turn() && isUnknown(at)) {
+            workflow.behavior().stuck().add(self(), status(), workflow.now(), MISSING_STEP_LISTING);
             throw new NotYet(Saga.missing(at.step()));
         }
     }
 
-    /** An answer that cannot be kept comes again, until another release does better. */
+    /**
+     * A reply that cannot be kept leaves the message unanswered, so the receiver retains the reply. A write here would
+     * settle the message, so the failure is stored by a separate request.
+     */
     @Override
     public Supplier<Effect<?>> replied(String turn, @Nullable Object reply) {
-        return () -> keepReply(turn, reply);
-    }
-
-    @Override
-    public void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {}
-
-    private Effect<Void> keepReply(String turn, @Nullable Object reply) {
-        try {
-            return worked(Integer.parseInt(turn), reply);
-        } catch (Unkept thrown) {
-            WorkflowStatus now = statusOf(run());
-            WorkflowStatus stuck =
-                    new WorkflowStatus(WorkflowStatus.Phase.STUCK, now.step(), now.since(), thrown.why.toString());
-            workflow.behavior().stuck().add(self(), stuck, workflow.now(), UNKEPT);
-            throw thrown.why;
+        Progress at = run().progress();
+        if (Integer.parseInt(turn) != at.turn()) {
+            return workflow::done;
         }
+        Kept<P> kept = keep(reply);
+        String failure = kept.failure();
+        if (failure == null) {
+            return () -> goOn(run(), kept.plan(), saga -> saga.worked(at.turn(), millis()))
+                    .thenDone();
+        }
+        results().add(keyOf(run()), Result.success(reply));
+        if (!at.hasUnkeptResult()) {
+            retrySoon();
+        }
+        throw new NotYet(failure);
     }
 
     @Override
@@ -269,11 +387,15 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         while (saga.isToBegin()) {
             Progress at = saga.progress();
             WorkflowStep<P, ?> step = Objects.requireNonNull(steps.get(at.step()));
-            kind = decide(step, at, latest);
-            if (kind instanceof Nothing) {
-                latest = afterNothing(saga, step, latest);
+            kind = code().decide(step, at.phase(), latest);
+            if (kind instanceof Nothing && at.phase() == Phase.UNDOING) {
+                saga.worked(at.turn(), millis());
+            } else if (kind instanceof Nothing) {
+                latest = finishStep(saga, code().keep(step, run, latest, null));
+            } else if (kind instanceof Receive && !at.isUnclear() && signals().has(at.step())) {
+                latest = finishStep(saga, keepStoredSignal(step, run, latest));
             } else if (kind instanceof Refuse refusal) {
-                saga.refused(at.turn(), refusal.reason(), millis());
+                saga.declined(refusal.reason(), millis());
             } else if (kind instanceof Thrown thrown) {
                 saga.blocked(thrown.text());
             } else {
@@ -283,76 +405,75 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return store(run, run.at(latest, saga.progress()), kind, saga.pauseMillis());
     }
 
-    private P afterNothing(Saga saga, WorkflowStep<P, ?> step, P plan) {
-        Progress at = saga.progress();
+    private Kept<P> keepStoredSignal(WorkflowStep<P, ?> step, Run<P> run, P plan) {
+        Object signal;
         try {
-            P next = at.phase() == Phase.UNDOING ? plan : kept(step, at, plan, null);
-            saga.worked(at.turn(), millis());
-            return next;
-        } catch (Unkept thrown) {
-            saga.blocked(thrown.why.toString());
-            return plan;
+            signal = Objects.requireNonNull(step.signal()).cast(signals().read(step.name()));
+        } catch (Throwable unreadable) { // decoding runs the signal's constructor
+            String reason = "this release cannot read the signal that was stored for [" + step.name() + "]: ";
+            return new Kept<>(plan, reason + WorkflowCode.describe(unreadable), false);
         }
+        return code().keep(step, run, plan, signal);
     }
 
-    /** Has the user's code put what has come of a step into the plan. */
-    private P kept(WorkflowStep<P, ?> step, Progress at, P plan, @Nullable Object value) {
-        try {
-            return step.kept(plan, value);
-        } catch (RuntimeException thrown) { // another release may do better
-            LOG.warn("keep(...) for the step [{}] of {} has thrown", at.step(), self(), thrown);
-            throw new Unkept(thrown);
+    private P finishStep(Saga saga, Kept<P> kept) {
+        String failure = kept.failure();
+        if (failure == null) {
+            saga.worked(saga.progress().turn(), millis());
+        } else {
+            saga.blocked(failure);
         }
-    }
-
-    /** Asks the user's code what is to be done at a step. */
-    private Kind decide(WorkflowStep<P, ?> step, Progress at, P plan) {
-        try {
-            return at.phase() == Phase.UNDOING ? step.undo(plan) : step.act(plan);
-        } catch (RuntimeException thrown) { // another release may do better
-            LOG.warn("the step [{}] of {} has thrown", at.step(), self(), thrown);
-            return new Thrown(thrown.toString());
-        }
+        return kept.plan();
     }
 
     private Persisted<Run<P>> store(Run<P> before, Run<P> after, Kind kind, long pauseMillis) {
+        Progress previous = before.progress();
         Progress next = after.progress();
-        if (next.isStuck() && !before.progress().isStuck()) {
-            LOG.warn("{} is stuck at the step [{}]: [{}]", self(), next.step(), next.trouble());
-        }
         workflow.behavior().turn().persists();
         Persisted<Run<P>> write = new Persisted<>(workflow, after);
-        if (next.isStuck() || before.progress().isStuck()) {
-            list(
-                    statusOf(after),
-                    next.isStuck(),
-                    Duration.ofMillis(2 * pauseMillis).plusMinutes(1));
+        if (next.isStuck() && !previous.isStuck()) {
+            afterCommit(() -> LOG.warn("{} is stuck at the step [{}]: [{}]", self(), next.step(), next.trouble()));
+        }
+        if (next.isStuck()) {
+            list(statusOf(after), listingTime(pauseMillis));
+        } else if (previous.isStuck() || isUnknown(previous)) {
+            afterCommit(() -> workflow.behavior().stuck().remove(self()));
+        }
+        boolean hasLeftStep = next.turn() != previous.turn();
+        if (hasLeftStep || next.awaited() != Awaited.CALL) {
+            afterCommit(this::abandonAttempt);
+        }
+        if (hasLeftStep) {
+            afterCommit(() -> results().remove(keyOf(before)));
+            signals().deleteObsolete(write, next);
         }
         if (next.awaited() == Awaited.ANSWER && kind instanceof Ask ask) {
             write.send(ask.to(), ask.message(), Integer.toString(next.turn()));
         } else if (next.awaited() == Awaited.CALL && kind instanceof Call call) {
             begin(call, after);
         }
-        WorkflowReminders reminders = new WorkflowReminders(write, before.progress(), next);
-        reminders.comeBack(kind, workflow.now(), pauseMillis);
-        reminders.limit(limitOf(before.progress()), limitOf(next), kept);
+        WorkflowReminders reminders = new WorkflowReminders(write, previous, next);
+        reminders.comeBack(kind, millis(), pauseMillis);
+        reminders.limit(limitOf(previous), limitOf(next), kept);
         if (next.isOver()) {
             watchers.replyAll(statusOf(after));
         }
         return write;
     }
 
-    /** Lists it as stuck, or not any more, once that is stored. */
-    private void list(WorkflowStatus status, boolean isStuck, Duration within) {
-        EntityName self = self();
+    private void list(WorkflowStatus status, Duration time) {
         StuckWorkflows stuck = workflow.behavior().stuck();
-        workflow.behavior().holds(() -> {
-            if (isStuck) {
-                stuck.add(self, status, workflow.now(), within);
-            } else {
-                stuck.remove(self);
-            }
-        });
+        afterCommit(() -> stuck.add(self(), status, workflow.now(), time));
+    }
+
+    /** Outlasts the next attempt, which renews the entry. */
+    private static Duration listingTime(long pauseMillis) {
+        return Duration.ofMillis(pauseMillis).multipliedBy(2).plusMinutes(2);
+    }
+
+    /** Runs an action once the handler's write has committed, or when the handler returns if it writes nothing. */
+    private void afterCommit(Runnable action) {
+        workflow.behavior().turn().request(new Output.Send(action));
     }
 
     private @Nullable Duration limitOf(Progress at) {
@@ -360,25 +481,51 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return step == null ? null : step.within();
     }
 
-    /** Calls a service when what leads to that is stored. The value stays here: it has no form in which it could be sent. */
+    /** Starts a call after the write that leads to it has committed. */
     private void begin(Call call, Run<P> run) {
-        Progress at = run.progress();
-        String key = run.callKey(self().type(), workflow.id());
-        workflow.behavior()
-                .turn()
-                .request(new Output.Pipe(mailbox -> call.start(key, at.step())
-                        .whenComplete((value, failure) -> mailbox.accept(() -> {
-                            returned = value;
-                            return Returned.<W, P>of(at, failure == null ? null : Entity.causeOf(failure));
-                        }))));
+        workflow.behavior().turn().request(new Output.Pipe(pipe -> {
+            abandonAttempt();
+            WorkflowAttempt next =
+                    new WorkflowAttempt(keyOf(run), run.progress(), pipe, this::results, this::retrySoon);
+            attempt = next;
+            next.start(call);
+        }));
+    }
+
+    private void abandonAttempt() {
+        if (attempt != null) {
+            attempt.abandon();
+            attempt = null;
+        }
+    }
+
+    /** Sends {@link Retry} to the workflow, which may have been passivated. Thread safe. */
+    private void retrySoon() {
+        try {
+            workflow.self().tell(new Retry<W, P>());
+        } catch (EntityException unsent) { // the next reminder or redelivery has the same effect
+            LOG.debug("Failed to wake up {}: [{}]", self(), unsent.toString());
+        }
+    }
+
+    private String keyOf(Run<P> run) {
+        return run.callKey(self().type(), workflow.id());
+    }
+
+    private StepResults results() {
+        return workflow.behavior().stuck().results();
+    }
+
+    private WorkflowCode code() {
+        return Objects.requireNonNull(code);
+    }
+
+    private WorkflowSignals signals() {
+        return Objects.requireNonNull(signals);
     }
 
     private WorkflowStatus status() {
-        WorkflowStatus stored = statusOf(run());
-        WorkflowStatus listed = run().progress().awaited() == Awaited.ANSWER
-                ? workflow.behavior().stuck().of(self(), workflow.now())
-                : null;
-        return listed != null && listed.isAtStepOf(stored) ? listed : stored;
+        return statusOf(run());
     }
 
     private EntityName self() {

@@ -27,7 +27,7 @@ public record WorkflowStatus(Phase phase, String step, Instant since, String rea
         WAITING,
         /** It undoes what it has done. */
         UNDOING,
-        /** It tries again and again, ever more slowly, until that works or a person decides: see {@link Workflow#retry}. */
+        /** A step or compensation keeps failing. It is retried with back-off until it works or an operator steps in: see {@link Workflow#retry}. */
         STUCK,
         /** All steps are done. */
         DONE,
@@ -38,10 +38,6 @@ public record WorkflowStatus(Phase phase, String step, Instant since, String rea
     /** Whether nothing more will happen. */
     public boolean isOver() {
         return phase == Phase.DONE || phase == Phase.UNDONE;
-    }
-
-    boolean isAtStepOf(WorkflowStatus other) {
-        return step.equals(other.step) && since.equals(other.since);
     }
 
     /** What users see of a stored progress, at a step that this release may not know. */

@@ -13,7 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param <R> what comes of the step
  */
 public final class WorkflowStep<P, R> {
+    private static final Duration MAX_PAUSE = Duration.ofMillis(Long.MAX_VALUE);
+
     private final String name;
+    /** The request that a {@code waitFor} step waits for; null for other steps. */
+    private final @Nullable Class<?> signal;
+
     private final Function<? super P, WorkflowAction<R>> action;
     private @Nullable Function<? super P, ? extends WorkflowAction<?>> undo;
     private @Nullable BiFunction<? super P, ? super R, ? extends P> keep;
@@ -21,8 +26,9 @@ public final class WorkflowStep<P, R> {
     private Duration pause = Duration.ofSeconds(1);
     private @Nullable Duration within;
 
-    WorkflowStep(String name, Function<? super P, WorkflowAction<R>> action) {
+    WorkflowStep(String name, @Nullable Class<?> signal, Function<? super P, WorkflowAction<R>> action) {
         this.name = name;
+        this.signal = signal;
         this.action = action;
     }
 
@@ -33,7 +39,9 @@ public final class WorkflowStep<P, R> {
     }
 
     /**
-     * Puts what has come of the step into the plan, for later steps and for what undoes them.
+     * Puts the result of the step into the plan, for later steps and for compensations. The function can run more than
+     * once, so it must have no side effects. If it throws, returns null or returns a plan that cannot be stored, the
+     * workflow is {@code STUCK} at this step and tries again with the same result.
      *
      * <pre>{@code
      * step("reserve", plan -> ask(Hall.class, plan.hall(), new Reserve())).keep(Plan::withSeat);
@@ -53,17 +61,21 @@ public final class WorkflowStep<P, R> {
      * @param firstPause after the first failure; it doubles with each further one, up to an hour
      */
     public WorkflowStep<P, R> retry(int times, Duration firstPause) {
-        if (times < 1 || firstPause.toMillis() < 1) {
+        if (times < 1 || firstPause.compareTo(Duration.ofMillis(1)) < 0) {
             throw new IllegalArgumentException("the step [" + name
                     + "] must be tried at least once, with pauses of at least 1 ms, was retry(" + times + ", "
                     + firstPause + ")");
         }
         attempts = times;
-        pause = firstPause;
+        pause = firstPause.compareTo(MAX_PAUSE) < 0 ? firstPause : MAX_PAUSE;
         return this;
     }
 
-    /** Says when the step is given up: if it is not done by then, the workflow is undone. */
+    /**
+     * Sets a deadline: if the step is not done by then, the workflow is undone. By default a step has no deadline.
+     *
+     * @param limit must be positive; one that is too long to represent means never
+     */
     public WorkflowStep<P, R> within(Duration limit) {
         if (limit.isNegative() || limit.isZero()) {
             throw new IllegalArgumentException(
@@ -71,6 +83,19 @@ public final class WorkflowStep<P, R> {
         }
         within = limit;
         return this;
+    }
+
+    String name() {
+        return name;
+    }
+
+    @Nullable
+    Class<?> signal() {
+        return signal;
+    }
+
+    boolean keeps() {
+        return keep != null;
     }
 
     StepRule rule() {

@@ -3,7 +3,6 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
 import java.time.Duration;
@@ -550,9 +549,9 @@ class WorkflowTest {
         kit.ask(Forgetting.start(new Forgetting.Plan("ask")));
 
         last(kit).reply(1L);
-        assertThatThrownBy(() -> kit.ask(Forgetting.status()))
-                .isInstanceOf(EntityFailed.class)
-                .hasMessageContaining("keep(...) for [ask] must return the new plan");
+        WorkflowStatus status = kit.ask(Forgetting.status()).reply();
+        assertThat(status.phase()).isEqualTo(Phase.STUCK);
+        assertThat(status.reason()).contains("keep(...) for [ask] must return the new plan");
 
         isMended.set(true);
         kit.restart();

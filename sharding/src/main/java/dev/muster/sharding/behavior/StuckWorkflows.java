@@ -7,21 +7,21 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The workflows of a node that are stuck. Each says so whenever it has tried in vain, so whoever has not done so for longer than that takes has moved,
- * and is listed elsewhere. Thread safe.
+ * The stuck workflows of one node. A workflow renews its entry when it is activated and after each failed attempt, so an
+ * entry that expires belongs to a workflow that has moved and is listed elsewhere. Thread safe.
  */
 public final class StuckWorkflows {
     /** So many are listed. */
     public static final int MOST = 1000;
 
     private final SortedMap<EntityName, Entry> entries = new TreeMap<>();
+    private final StepResults results = new StepResults();
 
     private record Entry(WorkflowStatus status, Instant until) {}
 
-    /** One is stuck, and will say so again within a time. */
+    /** Lists a workflow until it is removed, or until {@code within} has passed without a renewal. */
     public synchronized void add(EntityName workflow, WorkflowStatus status, Instant now, Duration within) {
         forget(now);
         if (entries.size() < MOST || entries.containsKey(workflow)) {
@@ -29,16 +29,13 @@ public final class StuckWorkflows {
         }
     }
 
-    /** One is not stuck any more. */
     public synchronized void remove(EntityName workflow) {
         entries.remove(workflow);
     }
 
-    /** What is wrong with one; null if it has not said so lately. */
-    public synchronized @Nullable WorkflowStatus of(EntityName workflow, Instant now) {
-        forget(now);
-        Entry entry = entries.get(workflow);
-        return entry == null ? null : entry.status();
+    /** Returns the results that this node's workflows have not been able to store yet. */
+    public StepResults results() {
+        return results;
     }
 
     /** Those of a type, by their ids. */

@@ -5,7 +5,7 @@ import dev.muster.sharding.Wire;
 /** What a workflow waits for. */
 @Wire("Workflow.Awaited")
 public enum Awaited {
-    /** For nothing. */
+    /** For nothing. At a step: for an operator, because the call must not be repeated automatically. */
     NONE,
     /** For the answer to a stored message. */
     ANSWER,

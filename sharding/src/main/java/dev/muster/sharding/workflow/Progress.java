@@ -15,7 +15,8 @@ import java.util.List;
  * @param isUnclear whether a call that failed may have worked
  * @param undoBecause why it is taken back, once that is decided; empty before
  * @param done the steps that are done and not taken back, in their order
- * @param early the steps whose value has come before them
+ * @param early the steps whose value has arrived, although they are not done. A later step in this list needs nothing
+ *     more and is passed when it is reached. For the current step, see {@link #hasUnkeptResult}
  */
 @Wire("Workflow.Progress")
 public record Progress(
@@ -38,6 +39,11 @@ public record Progress(
     public Progress {
         done = List.copyOf(done);
         early = List.copyOf(early);
+    }
+
+    /** Returns whether the current step is known to have succeeded, but its result is not in the plan. */
+    public boolean hasUnkeptResult() {
+        return phase == Phase.RUNNING && isUnclear && early.contains(step);
     }
 
     /** Whether nothing more will happen. */

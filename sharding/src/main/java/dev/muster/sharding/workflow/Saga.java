@@ -1,6 +1,7 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.membership.wire.Unicode;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * step is given up when its calls have failed too often, its deadline has passed, or a person wants so. If it is not clear whether it has worked, that is
  * found out first, by asking again.
  *
+ * <p>Only the service can resolve a call with an unknown outcome. If the step's function stops returning the call, the
+ * workflow is stuck. It is also stuck if a step has succeeded but its result cannot be put into the plan.
+ *
  * <p>Steps are known by their names, as a release may have others than the one before. What comes next is the first step behind the last one done that is
  * not done itself. Where the code has no step of the name any more, the workflow is stuck until it has.
  *
@@ -27,9 +31,11 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class Saga {
+    /** Reasons are truncated to this number of characters. */
+    public static final int LONGEST_REASON = 500;
+
     private static final long LONGEST_PAUSE_MILLIS = 3_600_000;
     private static final int MOST_DOUBLINGS = 20;
-    private static final int LONGEST_REASON = 500;
 
     private final List<StepRule> rules;
     private Phase phase;
@@ -98,17 +104,36 @@ public final class Saga {
 
     /** The function of the present step was run, and it is to wait for something. */
     public void waitsFor(Awaited what, long nowMillis) {
+        if (isUnresolved() && what != Awaited.CALL) {
+            fail("the step [" + step + "] no longer makes its call, and an earlier attempt may have succeeded", true);
+            return;
+        }
         isToBegin = false;
         awaited = what;
         boolean isMended = isStuck && !isUnclear; // otherwise that shows only when the call has returned
-        if (phase == Phase.RUNNING && undoBecause.isEmpty() && isMended) {
+        if (isMended && (undoBecause.isEmpty() || what == Awaited.TIME)) {
             failures = 0;
             trouble = "";
             isStuck = false;
         }
-        if (what == Awaited.VALUE && early.remove(step)) {
+        boolean hasArrived = !isUnclear && early.remove(step);
+        if (hasArrived && what == Awaited.VALUE) {
             worked(turn, nowMillis);
         }
+    }
+
+    /** The step's function has refused to go on. That says nothing about the outcome of an earlier attempt. */
+    public void declined(String reason, long nowMillis) {
+        if (isUnresolved()) {
+            giveUp(reason, nowMillis);
+            fail("an earlier attempt at [" + step + "] may have succeeded, and the step now refuses: " + reason, true);
+        } else {
+            refused(turn, reason, nowMillis);
+        }
+    }
+
+    private boolean isUnresolved() {
+        return phase == Phase.RUNNING && isUnclear;
     }
 
     /** What a turn was about has worked. */
@@ -123,6 +148,7 @@ public final class Saga {
             return;
         }
         done.add(step);
+        early.remove(step);
         StepRule rule = rule(step);
         boolean canBeLeft = next() == null && (rule == null || !rule.hasUndo());
         if (undoBecause.isEmpty() || canBeLeft) {
@@ -140,6 +166,10 @@ public final class Saga {
         }
         if (phase == Phase.UNDOING) {
             fail(reason, true);
+            return;
+        }
+        if (progress().hasUnkeptResult()) {
+            fail("the call of [" + step + "] succeeded, but was refused when it was repeated: " + reason, true);
             return;
         }
         if (undoBecause.isEmpty()) {
@@ -162,7 +192,9 @@ public final class Saga {
         if (phase == Phase.RUNNING && undoBecause.isEmpty() && rule != null && failures + 1 >= rule.attempts()) {
             undoBecause = readable(reason);
         }
-        fail(reason, phase == Phase.UNDOING || !undoBecause.isEmpty());
+        fail(
+                reason,
+                phase == Phase.UNDOING || !undoBecause.isEmpty() || progress().hasUnkeptResult());
     }
 
     /** The function of the present step cannot be run. */
@@ -170,12 +202,21 @@ public final class Saga {
         fail(reason, true);
     }
 
-    /** A call has worked, but what it has returned cannot be kept. So it is made again, and only that makes clear how to go on. */
-    public void unkept(int ofTurn, String reason) {
-        if (!isLate(ofTurn)) {
-            isUnclear = true;
-            fail(reason, true);
+    /**
+     * The current step has succeeded, but its result cannot be put into the plan. The owner offers the result again
+     * after each pause.
+     *
+     * @param mayCallAgain whether a call is repeated automatically if its result is lost in the meantime. The reply of
+     *     an entity is never lost, because the receiver stores it
+     */
+    public void unkept(String reason, boolean mayCallAgain) {
+        Awaited next = awaited == Awaited.ANSWER ? Awaited.ANSWER : mayCallAgain ? Awaited.RETRY : Awaited.NONE;
+        isUnclear = true;
+        if (!early.contains(step)) {
+            early.add(step);
         }
+        fail(reason, true);
+        awaited = next;
     }
 
     private void fail(String reason, boolean needsHelp) {
@@ -193,12 +234,14 @@ public final class Saga {
         }
         if (rule(step) == null) {
             missing();
-        } else if (awaited == Awaited.RETRY) {
-            begin();
+        } else if (awaited == Awaited.RETRY || awaited == Awaited.VALUE) {
+            begin(); // a new release may no longer wait for the signal
         } else if (awaited == Awaited.CALL) {
             failed(ofTurn, failures, "no answer in time");
         } else if (awaited == Awaited.TIME) {
             worked(ofTurn, nowMillis);
+        } else if (progress().hasUnkeptResult()) {
+            failures++;
         }
     }
 
@@ -225,10 +268,12 @@ public final class Saga {
                 && undoBecause.isEmpty()
                 && !early.contains(name)
                 && !done.contains(name)
-                && (name.equals(step) ? awaited == Awaited.VALUE : indexOf(name) > indexOf(step));
+                && (name.equals(step)
+                        ? awaited != Awaited.ANSWER && awaited != Awaited.CALL && !isUnclear
+                        : indexOf(name) > indexOf(step));
     }
 
-    /** That value has come. */
+    /** That value has arrived and needs no further handling. */
     public void received(String name, long nowMillis) {
         if (name.equals(step)) {
             worked(turn, nowMillis);
@@ -254,7 +299,7 @@ public final class Saga {
     public long pauseMillis() {
         StepRule rule = rule(step);
         long first = rule == null ? 1000 : rule.pauseMillis();
-        long pause = first << Math.min(Math.max(0, failures - 1), MOST_DOUBLINGS);
+        long pause = Math.min(first, LONGEST_PAUSE_MILLIS) << Math.min(Math.max(0, failures - 1), MOST_DOUBLINGS);
         return Math.max(first, Math.min(pause, LONGEST_PAUSE_MILLIS));
     }
 
@@ -354,7 +399,6 @@ public final class Saga {
     }
 
     private static String readable(String reason) {
-        String text = reason.isBlank() ? "no reason was given" : reason;
-        return text.length() <= LONGEST_REASON ? text : text.substring(0, LONGEST_REASON);
+        return reason.isBlank() ? "no reason was given" : Unicode.truncate(reason, LONGEST_REASON);
     }
 }

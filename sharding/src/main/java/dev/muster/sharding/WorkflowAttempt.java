@@ -1,0 +1,82 @@
+package dev.muster.sharding;
+
+import dev.muster.sharding.Workflow.GetStatus;
+import dev.muster.sharding.Workflow.Returned;
+import dev.muster.sharding.WorkflowAction.Call;
+import dev.muster.sharding.behavior.StepResults;
+import dev.muster.sharding.behavior.StepResults.Result;
+import dev.muster.sharding.workflow.Progress;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt to call an outside service. It occupies one of the entity's pipes, which keeps the entity in memory, until
+ * the service answers or the workflow abandons the attempt. If an abandoned attempt still succeeds or is refused, its
+ * result counts as long as the step has no other. Thread safe.
+ */
+final class WorkflowAttempt {
+    private final String key;
+    private final Progress at;
+    private final Supplier<StepResults> results;
+    private final Runnable onLateResult;
+
+    /** A pipe must deliver exactly one request, so this is null once it has. */
+    private final AtomicReference<@Nullable Consumer<Supplier<Object>>> pipe;
+
+    WorkflowAttempt(
+            String key,
+            Progress at,
+            Consumer<Supplier<Object>> pipe,
+            Supplier<StepResults> results,
+            Runnable onLateResult) {
+        this.key = key;
+        this.at = at;
+        this.pipe = new AtomicReference<>(pipe);
+        this.results = results;
+        this.onLateResult = onLateResult;
+    }
+
+    void start(Call call) {
+        try {
+            Objects.requireNonNull(
+                            call.service().apply(key),
+                            () -> "the call of [" + at.step() + "] must return a CompletionStage, returned null")
+                    .whenComplete(this::complete);
+        } catch (Throwable thrown) { // see WorkflowCode
+            complete(null, thrown);
+        }
+    }
+
+    /** Releases the pipe with a request that has no effect. */
+    void abandon() {
+        if (pipe.get() != null) {
+            results.get().expectLate(key); // first, as the service may answer at any moment
+        }
+        Consumer<Supplier<Object>> open = pipe.getAndSet(null);
+        if (open != null) {
+            open.accept(() -> new GetStatus<>());
+        }
+    }
+
+    private void complete(@Nullable Object value, @Nullable Throwable failure) {
+        Throwable cause = failure == null ? null : Entity.causeOf(failure);
+        boolean isRefused = cause instanceof RequestRejected;
+        String reason =
+                cause == null ? "" : isRefused ? String.valueOf(cause.getMessage()) : WorkflowCode.describe(cause);
+        Result result = cause == null ? Result.success(value) : isRefused ? Result.refusal(reason) : null;
+        Consumer<Supplier<Object>> open = pipe.getAndSet(null);
+        if (open != null) {
+            open.accept(() -> {
+                if (result != null) {
+                    results.get().add(key, result);
+                }
+                return new Returned<>(at.turn(), at.failures(), reason, isRefused);
+            });
+        } else if (result != null && results.get().addLate(key, result)) {
+            onLateResult.run();
+        }
+    }
+}
