@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nodes that take from one counter, in simulation: never more than there is, whatever the network does, and all of it in the end. */
@@ -166,6 +167,7 @@ class BoundedCounterTest {
     }
 
     @Test
+    @Tag("slow")
     void nothing_is_lost_when_nodes_leave_in_order() {
         for (int seed = 0; seed < 25; seed++) {
             Sale sale = new Sale(seed);

@@ -34,6 +34,7 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes in one JVM over real connections. */
@@ -247,6 +248,7 @@ class CrdtsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_whose_replicator_has_failed_does_not_live_on() {
         a.system.classicSystem().actorSelection("/system/muster-crdt").tell(Kill.getInstance(), ActorRef.noSender());
 

@@ -23,6 +23,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two systems that talk over real connections and learn of each other by hand. */
@@ -179,6 +180,7 @@ class ReplicatorActorTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_closes_although_a_neighbour_never_answers() {
         Node leaver = new Node(1);
         try {

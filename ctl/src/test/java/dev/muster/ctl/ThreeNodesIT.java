@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -137,6 +138,7 @@ class ThreeNodesIT {
     }
 
     @Test
+    @Tag("slow")
     void a_drained_process_ends_with_exit_code_0_whatever_threads_it_has(@TempDir Path data) throws Exception {
         Path log = data.resolve("log");
         Process node = Run.java("-cp", System.getProperty("java.class.path"), Shop.class.getName(), data.toString())

@@ -16,6 +16,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MembershipHealthTest {
@@ -83,6 +84,7 @@ class MembershipHealthTest {
     }
 
     @Test
+    @Tag("slow")
     void the_last_peer_that_ends_is_unreachable_to_a_node_that_knows_it_may_be_cut_off_itself() throws Exception {
         ((ExtendedActorSystem) there.system().classicSystem()).finalTerminate();
 

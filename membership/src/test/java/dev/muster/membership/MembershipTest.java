@@ -15,6 +15,7 @@ import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.cluster.typed.Leave;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MembershipTest {
@@ -87,6 +88,7 @@ class MembershipTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_that_shuts_down_reports_no_other_node_as_removed() throws Exception {
         NodeId self = membership.self().node();
         ActorTestKit other = ActorTestKit.create("muster", ONE_NODE);

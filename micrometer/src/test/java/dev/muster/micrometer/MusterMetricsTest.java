@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +96,7 @@ class MusterMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_that_comes_takes_shards_and_has_meters_until_it_is_gone() {
         for (int purse = 0; purse < 100; purse++) {
             node.entity(Purse.class, "p" + purse).await(new Purse.Get());

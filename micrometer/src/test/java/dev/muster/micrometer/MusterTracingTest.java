@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -199,6 +200,7 @@ class MusterTracingTest {
     }
 
     @Test
+    @Tag("slow")
     void a_reminder_is_in_its_trace_after_a_stop_of_the_whole_cluster(@TempDir Path data) {
         assertThat(remindedAfterRestart(builder(data)))
                 .contains(
@@ -206,6 +208,7 @@ class MusterTracingTest {
     }
 
     @Test
+    @Tag("slow")
     void no_trace_is_stored_while_a_former_release_may_come_back(@TempDir Path data) {
         assertThat(remindedAfterRestart(builder(data).settings(Map.of("muster.keep-rollback", true))))
                 .noneMatch(path -> path.endsWith("handle Purse.Add"));

@@ -30,7 +30,7 @@ class CrashIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,

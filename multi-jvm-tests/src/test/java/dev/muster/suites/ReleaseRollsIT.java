@@ -34,7 +34,7 @@ class ReleaseRollsIT {
     private final List<String> marks = new ArrayList<>();
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     void every_request_is_answered_rightly_while_a_release_comes_goes_and_comes_again(Cluster cluster) {
         requireRightAnswers(cluster);
     }

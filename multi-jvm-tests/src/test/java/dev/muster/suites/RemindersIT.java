@@ -27,7 +27,7 @@ class RemindersIT {
     private static final Duration PATIENCE = Cluster.PATIENCE.multipliedBy(3);
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     void reminders_come_though_the_node_dies_that_has_them(Cluster cluster) {
         requireReminders(cluster, 300, 8_000);
     }

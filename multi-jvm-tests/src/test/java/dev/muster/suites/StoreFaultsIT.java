@@ -118,7 +118,7 @@ class StoreFaultsIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     @ClusterTest(nodes = 2, entities = Ledger.class, faults = FaultKind.DISK_FULL)
     void a_full_disk_fails_writes_with_a_reason_until_it_has_room(Cluster cluster) {
         cluster.awaitAllUp();

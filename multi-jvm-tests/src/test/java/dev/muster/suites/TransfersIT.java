@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 3, entities = Purse.class)
 class TransfersIT {
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     void each_transfer_counts_once_while_the_owners_of_the_purses_are_killed(Cluster cluster) {
         requireRightBalances(cluster, 1);
     }

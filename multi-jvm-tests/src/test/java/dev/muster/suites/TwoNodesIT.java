@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
         network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
 class TwoNodesIT {
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     void either_goes_on_when_the_other_is_killed(Cluster cluster, History history) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {
@@ -40,7 +40,7 @@ class TwoNodesIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     void one_goes_on_when_they_are_cut_off_from_each_other_and_the_other_rejoins(Cluster cluster, History history) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {

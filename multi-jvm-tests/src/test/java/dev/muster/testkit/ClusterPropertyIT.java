@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Random plans on real nodes: they are carried out, and those that fail get small. */
-@Tag("smoke")
+@Tag("slow")
 class ClusterPropertyIT {
     private static final List<FaultPlan> RUN = new ArrayList<>();
     private static final FaultPlan PLAN = FaultPlan.parse("""

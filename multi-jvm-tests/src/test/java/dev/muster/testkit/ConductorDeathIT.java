@@ -69,7 +69,7 @@ class ConductorDeathIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     void nothing_is_left_ten_seconds_after_the_tests_jvm_was_killed() throws Exception {
         requireNothingLeft("namespaces");
     }

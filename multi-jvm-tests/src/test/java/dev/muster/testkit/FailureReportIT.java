@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.TestExecutionResult;
 
-@Tag("smoke")
+@Tag("slow")
 class FailureReportIT {
     /** These tests are to fail, not to be aborted, when the machine stalls. */
     private static final Map<String, String> THROUGH_STALLS = Map.of("cluster.stall-bound", "10m");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Faults of nodes that must be prepared before they start, and events that code in a node pushes. */
-@Tag("smoke")
+@Tag("slow")
 class PreparedFaultsIT {
     @Test
     @ClusterTest(

@@ -11,11 +11,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A proxy before a node fails for reasons of its own. That is silence, for which these nodes have much patience, and never proof of an end. */
+@Tag("slow")
 class BehindProxiesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final List<String> PATIENCE =

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ class FormationTest {
     }
 
     @Test
+    @Tag("slow")
     void nodes_that_are_named_in_a_file_form_one_cluster_and_one_that_is_not_joins_it(@TempDir Path folder)
             throws IOException {
         List<String> addresses = freeAddresses(3);
@@ -46,6 +48,7 @@ class FormationTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_that_sees_too_few_contact_points_forms_nothing_and_says_what_it_waits_for() throws IOException {
         List<String> seeds = freeAddresses(2);
 
@@ -60,6 +63,7 @@ class FormationTest {
     }
 
     @Test
+    @Tag("slow")
     void a_source_of_contact_points_that_does_not_answer_is_named(@TempDir Path folder) throws IOException {
         Path missing = folder.resolve("contacts");
 

@@ -14,6 +14,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,6 +45,7 @@ class NodeJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void a_journal_that_goes_away_before_anything_is_stored_is_missed_and_no_other_made() throws IOException {
         Path data = folder.resolve("data");
         try (Node node = tallies(data).start()) {

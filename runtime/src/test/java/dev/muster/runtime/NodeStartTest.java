@@ -28,6 +28,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -176,6 +177,7 @@ class NodeStartTest {
     }
 
     @Test
+    @Tag("slow")
     void a_seed_of_another_cluster_is_named() {
         assertThatThrownBy(() -> Node.named("shop")
                         .seeds(seed.self().node().address())
@@ -198,6 +200,7 @@ class NodeStartTest {
     }
 
     @Test
+    @Tag("slow")
     void a_seed_that_is_not_there_is_named_after_the_join_timeout() throws IOException {
         int port = freePort();
 
@@ -210,6 +213,7 @@ class NodeStartTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_that_waits_for_its_cluster_leaves_the_processor_to_others() throws IOException {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         Node.Builder lonely =
@@ -264,6 +268,7 @@ class NodeStartTest {
     }
 
     @Test
+    @Tag("slow")
     void a_process_that_cannot_start_prints_one_line_and_exits_with_2() throws Exception {
         Process process = fork(Misconfigured.class);
 
@@ -302,6 +307,7 @@ class NodeStartTest {
     }
 
     @Test
+    @Tag("slow")
     void a_process_whose_node_was_downed_says_so_and_exits_with_4() throws Exception {
         Process process = fork(Downed.class);
 

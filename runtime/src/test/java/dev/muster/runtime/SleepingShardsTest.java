@@ -9,6 +9,7 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HostShard;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ class SleepingShardsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_shard_that_has_a_home_but_no_request_is_looked_into(@TempDir Path data) {
         Node.Builder sleepers = Node.named("sleepers").data(data).shards(1).entity(Sleeper.class, Sleeper::new);
         try (Node node = sleepers.start()) {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +77,7 @@ class TlsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_peer_that_speaks_plain_text_is_refused() {
         assertThatThrownBy(() -> Node.named("demo")
                         .seeds(seedAddress())

@@ -20,6 +20,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,6 +105,7 @@ class BackoffTest {
     }
 
     @Test
+    @Tag("slow")
     void a_remembered_entity_that_is_called_while_it_is_down_comes_back_when_its_time_has_come() {
         EntityRef<Dreamer> dreamer = sharding.entity(Dreamer.class, "deep");
         Sleepyhead.ASLEEP.add("deep");

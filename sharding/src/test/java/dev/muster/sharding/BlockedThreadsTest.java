@@ -15,6 +15,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class BlockedThreadsTest {
     }
 
     @Test
+    @Tag("slow")
     void who_waits_for_an_ask_needs_no_other_thread_to_end_it() throws InterruptedException {
         block(DispatcherSelector.defaultDispatcher());
         block(DispatcherSelector.fromConfig("muster.sharding.expiry-dispatcher"));

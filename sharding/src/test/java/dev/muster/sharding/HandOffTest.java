@@ -29,6 +29,7 @@ import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -112,6 +113,7 @@ class HandOffTest {
 
     /** Pekko's region, which knows where shards are, ends long before the node does. */
     @Test
+    @Tag("slow")
     void who_asks_on_a_node_that_leaves_is_answered_until_it_is_gone() {
         Site first = join(null);
         Site second = join(first);
@@ -139,6 +141,7 @@ class HandOffTest {
 
     /** The coordinator writes where shards are to every member that it does not know to be exiting, and waits for their answers. */
     @Test
+    @Tag("slow")
     void a_leaving_node_stays_until_the_others_have_seen_that_it_is_exiting() {
         Site first = join(null);
         Site second = join(first);

@@ -20,6 +20,7 @@ import org.apache.pekko.testkit.javadsl.TestKit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,7 @@ class OtherTypesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_type_that_the_oldest_member_lacks_is_served_by_those_that_have_it_whoever_comes_and_goes() {
         Site oldest = join(DOOR);
         Site first = join(DOOR, CART);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -30,6 +31,7 @@ class ConvergenceTest {
     }
 
     @Test
+    @Tag("slow")
     void replicas_become_equal_while_nodes_crash_restart_and_join() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             Schedule schedule = new Schedule(seed);

@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -52,6 +53,7 @@ class DurabilityTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     void a_broken_rule_is_noticed(Bug bug) {
         assertThatThrownBy(() -> IntStream.range(0, 200).forEach(seed -> {

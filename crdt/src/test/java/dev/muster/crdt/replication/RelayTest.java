@@ -98,6 +98,7 @@ class RelayTest {
     }
 
     @Test
+    @Tag("slow")
     void each_node_shows_what_it_has_seen_while_the_cluster_loses_members_and_shrinks_below_the_size_for_relays() {
         for (int seed = 0; seed < SEEDS; seed++) {
             Schedule schedule = new Schedule(seed, Overlay.MOST_DIRECT + (seed % 2 == 0 ? 2 : 6));

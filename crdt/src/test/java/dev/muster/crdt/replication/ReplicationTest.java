@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,7 @@ class ReplicationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1000, 100_000})
     void an_element_costs_the_same_in_a_small_and_in_a_large_set(int size) {
         SimulatedCluster cluster = new SimulatedCluster(2, CrdtSettings.lan(), 3);
@@ -363,6 +365,7 @@ class ReplicationTest {
     }
 
     @Test
+    @Tag("slow")
     void a_new_node_has_caught_up_when_it_has_all_that_the_others_have_while_they_go_on_writing() {
         for (int seed = 0; seed < 50; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(seed, CrdtSettings.lan(), 3);

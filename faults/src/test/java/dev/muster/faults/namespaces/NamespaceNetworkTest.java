@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -124,6 +125,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
+    @Tag("slow")
     void a_fifth_is_lost_when_that_is_asked_for_and_nothing_on_the_way_back() {
         set(THERE, NONE.withLoss(0.2));
 
@@ -136,6 +138,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
+    @Tag("slow")
     void a_third_arrives_twice_when_that_is_asked_for() {
         set(THERE, NONE.withDuplication(0.3));
 
@@ -146,6 +149,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
+    @Tag("slow")
     void earlier_datagrams_arrive_again_when_that_is_asked_for() {
         set(THERE, NONE.withReplay(0.3));
 
@@ -190,6 +194,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
+    @Tag("slow")
     void a_corrupted_datagram_is_rejected_by_its_checksum() {
         set(THERE, NONE.withCorruption(0.5));
         long before = receiver.askNumbers("counters").get("udpChecksumErrors");
@@ -218,6 +223,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
+    @Tag("slow")
     void a_narrow_link_carries_its_bytes_per_second_and_drops_what_finds_the_queue_full() {
         set(THERE, NONE.withBandwidth(new Bandwidth(400_000, 100_000)));
 

@@ -26,9 +26,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each fault as programs at the two ends see it. */
+@Tag("slow")
 class NftablesMeasuredTest {
     private static final Direction THERE = new Direction("n1", "n2");
     private static final Direction BACK = THERE.reversed();

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.ContactPoint;
 import java.util.Arrays;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What the lease and the claims rest on, over all clusters of up to four members and all that two of them can see at one time. */
+@Tag("slow")
 class QuorumTest {
     private static final int MEMBERS = 4;
     private static final int ALL = (1 << MEMBERS) - 1;

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Time runs while applications block: whatever of ours must happen then waits for none of their threads. */
@@ -35,6 +36,7 @@ class BusyApplicationTest {
     }
 
     @Test
+    @Tag("slow")
     void a_dead_member_is_found_out_and_told_of() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, ON_PROOF);
         NodeId dead = PlainNodes.nodeOf(cluster.get(2));

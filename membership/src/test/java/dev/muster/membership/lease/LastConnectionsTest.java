@@ -19,9 +19,11 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts that accept connections, say nothing and never close, as a host behind a cut: some of Artery's streams then wait for ever. */
+@Tag("slow")
 class LastConnectionsTest {
     private static final int SYSTEMS = 24;
     private static final int PEERS = 6;

@@ -16,6 +16,7 @@ import org.apache.pekko.actor.Kill;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a plain Pekko application gets by the setting that names {@link MusterDowning}. */
@@ -72,6 +73,7 @@ class MusterDowningTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_that_is_downed_by_hand_is_removed_as_soon_as_it_has_ended() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, DOWNING + PROOF_ONLY);
         ActorSystem first = cluster.get(0);
@@ -95,6 +97,7 @@ class MusterDowningTest {
     }
 
     @Test
+    @Tag("slow")
     void in_a_dry_run_nobody_needs_a_lease_and_pekkos_resolver_decides() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(
                 3, DOWNING + "muster.downing.dry-run = on\npekko.cluster.split-brain-resolver.stable-after = 600s\n");

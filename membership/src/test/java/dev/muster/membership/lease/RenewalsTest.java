@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,6 +49,7 @@ class RenewalsTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({"32, 31", "33, 18", "100, 56", "1000, 551"})
     void beyond_32_members_a_quorum_and_a_margin_are_asked_and_each_member_every_second_time(int members, int some) {
         NodeUnderTest node = among(members);

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.LongToDoubleFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -85,6 +86,7 @@ class HeartbeatTraceTest {
     }
 
     @Test
+    @Tag("slow")
     void the_bounded_level_does_not_exaggerate_up_to_four_where_the_normal_tail_does() {
         Outcome bounded = followWithQuestions();
         Outcome classic = follow(withoutPause(1_000));

@@ -20,6 +20,7 @@ import org.apache.pekko.actor.UntypedAbstractActor;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nothing that users do holds up failure detection. */
@@ -73,6 +74,7 @@ class ControlStreamTest {
     }
 
     @Test
+    @Tag("slow")
     void users_that_block_every_thread_of_theirs_hold_up_no_probe_and_raise_no_suspicion() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(2, SETTINGS);
         CountDownLatch release = new CountDownLatch(1);

@@ -27,6 +27,7 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.util.Version;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import scala.collection.immutable.Set$;
 
@@ -133,6 +134,7 @@ class SwimActorTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_is_isolated_when_another_is_silent_and_not_when_somebody_is_who_never_joined() throws Exception {
         actor.tell(new SwimActor.Followed(new MemberUp(member(SELF, MemberStatus.up()))));
         actor.tell(new SwimActor.Received(frameFromPeer()));

@@ -3,22 +3,40 @@ package dev.muster.runtime.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Stands in this module for the kit's checker of linearizability. */
 class CoordinationSimulationTest {
+    private static final int FEW_SEEDS = 1_000;
     private static final int SEEDS = 10_000;
 
     @Test
     void locks_are_linearizable_fair_and_never_left_behind() {
-        assertThat(firstFailure(seed -> new LockRun(seed, Defect.NONE).run())).isEmpty();
+        assertThat(firstFailure(seed -> new LockRun(seed, Defect.NONE).run(), FEW_SEEDS))
+                .isEmpty();
     }
 
     @Test
     void cells_are_linearizable() {
-        assertThat(firstFailure(seed -> new CellRun(seed, Defect.NONE).run())).isEmpty();
+        assertThat(firstFailure(seed -> new CellRun(seed, Defect.NONE).run(), FEW_SEEDS))
+                .isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void locks_pass_a_long_search() {
+        assertThat(firstFailure(seed -> new LockRun(seed, Defect.NONE).run(), SEEDS))
+                .isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void cells_pass_a_long_search() {
+        assertThat(firstFailure(seed -> new CellRun(seed, Defect.NONE).run(), SEEDS))
+                .isEmpty();
     }
 
     @ParameterizedTest
@@ -26,7 +44,7 @@ class CoordinationSimulationTest {
             mode = EnumSource.Mode.EXCLUDE,
             names = {"NONE", "FORMER_OWNER_ANSWERS", "RETRY_IS_A_NEW_WRITER", "WRITE_IGNORES_VERSION"})
     void a_defect_of_locks_is_found(Defect defect) {
-        assertThat(firstFailure(seed -> new LockRun(seed, defect).run())).isNotEmpty();
+        assertThat(firstFailure(seed -> new LockRun(seed, defect).run(), SEEDS)).isNotEmpty();
     }
 
     @ParameterizedTest
@@ -39,11 +57,11 @@ class CoordinationSimulationTest {
                 "WRITE_IGNORES_VERSION"
             })
     void a_defect_of_cells_is_found(Defect defect) {
-        assertThat(firstFailure(seed -> new CellRun(seed, defect).run())).contains("not linearizable");
+        assertThat(firstFailure(seed -> new CellRun(seed, defect).run(), SEEDS)).contains("not linearizable");
     }
 
-    private static String firstFailure(LongConsumer run) {
-        for (long seed = 0; seed < SEEDS; seed++) {
+    private static String firstFailure(LongConsumer run, int seeds) {
+        for (long seed = 0; seed < seeds; seed++) {
             try {
                 run.accept(seed);
             } catch (AssertionError broken) {

@@ -20,11 +20,13 @@ import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.remote.PriorityMessage;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What passes a filter and what does not, between actor systems of this JVM. */
 @Timeout(240)
+@Tag("slow")
 class ArteryFilterTest {
     private static final long PATIENCE_SECONDS = 60;
     /** How long nothing must come: many times what a message takes. */

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +115,7 @@ class PauseTest {
     }
 
     @Test
+    @Tag("slow")
     void the_death_of_the_conductor_leaves_no_paused_process() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =

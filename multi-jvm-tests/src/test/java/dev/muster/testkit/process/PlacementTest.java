@@ -11,9 +11,11 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class PlacementTest {
     /** A network namespace of its own; {@code unshare} executes the JVM in its own process. */
     private static final Placement ALONE = new Placement(List.of("unshare", "--net", "--"), Map.of());

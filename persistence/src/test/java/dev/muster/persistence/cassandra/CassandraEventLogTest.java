@@ -2,7 +2,9 @@ package dev.muster.persistence.cassandra;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.EventLogContract;
+import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 class CassandraEventLogTest extends EventLogContract {
     @Override
     protected Config journal() {

@@ -25,9 +25,11 @@ import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The connection with Cassandra fails at the worst moment, or for some time. */
+@Tag("slow")
 class CassandraFaultTest {
     private static final String KEYSPACE = "faults";
     private static final Config IMPATIENT =

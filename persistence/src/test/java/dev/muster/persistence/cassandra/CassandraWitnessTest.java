@@ -12,8 +12,10 @@ import dev.muster.persistence.WitnessContract;
 import java.time.Duration;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class CassandraWitnessTest extends WitnessContract {
     @Override
     protected Config plugins() {

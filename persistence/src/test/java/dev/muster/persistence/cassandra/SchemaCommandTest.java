@@ -14,10 +14,12 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("slow")
 class SchemaCommandTest {
     private static final Duration SOON = Duration.ofMinutes(1);
 

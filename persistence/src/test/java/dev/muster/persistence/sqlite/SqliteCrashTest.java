@@ -21,6 +21,7 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.apache.pekko.testkit.javadsl.TestKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ class SqliteCrashTest {
     Path folder;
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     @Timeout(120)
     void no_acknowledged_event_is_lost_when_the_process_is_killed(Synchronous synchronous)

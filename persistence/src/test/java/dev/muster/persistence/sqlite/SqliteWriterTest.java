@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,6 +116,7 @@ class SqliteWriterTest {
     }
 
     @Test
+    @Tag("slow")
     void of_a_batch_that_waits_for_a_lock_only_those_fail_whose_own_time_is_up() throws Exception {
         SqliteWriter patient = new SqliteWriter(settings.withBusyTimeout(Duration.ofSeconds(3)), file, condition);
         assertThat(entities()).isZero();
@@ -147,6 +149,7 @@ class SqliteWriterTest {
     }
 
     @Test
+    @Tag("slow")
     void a_log_that_could_not_be_copied_into_the_file_for_long_is_as_soon_as_it_can() throws Exception {
         Path log = Path.of(settings.file() + "-wal");
         writer.start();

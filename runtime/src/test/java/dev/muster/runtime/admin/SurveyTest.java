@@ -17,6 +17,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLoggerFactory;
 
@@ -33,6 +34,7 @@ class SurveyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_of_an_earlier_release_is_named_and_sent_nothing() {
         AtomicInteger questions = new AtomicInteger();
         Survey survey = member("other", question -> List.of(new Line("number " + questions.incrementAndGet())));

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.InternalActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -128,6 +129,7 @@ class ConsoleTest {
     }
 
     @Test
+    @Tag("slow")
     void a_hand_off_is_shown_with_whom_it_waits_for_and_a_node_knows_owners_that_it_never_sent_to() throws Exception {
         Node first = start();
         knockInEachShard(first);

@@ -19,6 +19,7 @@ import javax.net.ssl.X509KeyManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,6 +109,7 @@ class RenewalTest {
     }
 
     @ParameterizedTest(name = "{0}")
+    @Tag("slow")
     @MethodSource("unusable")
     void what_cannot_be_used_is_refused_with_one_warning_until_something_better_comes(
             String what, byte[] keyStore, String reason) throws Exception {
@@ -144,6 +146,7 @@ class RenewalTest {
     }
 
     @Test
+    @Tag("slow")
     void a_certificate_from_a_clock_that_is_ahead_is_taken_when_its_time_has_come() throws Exception {
         Instant begin = authorities.certificate("second").getNotBefore().toInstant();
         Files.write(files.keyStore(), authorities.keyStore("second"));
@@ -157,6 +160,7 @@ class RenewalTest {
     }
 
     @Test
+    @Tag("slow")
     void another_authority_in_one_step_is_taken_with_a_word_about_the_other_nodes() throws Exception {
         Files.write(files.keyStore(), authorities.keyStore("stranger"));
         Files.write(files.trustStore(), authorities.trustStore("theirs"));
@@ -178,6 +182,7 @@ class RenewalTest {
     }
 
     @Test
+    @Tag("slow")
     void a_certificate_ends_with_the_authority_between_it_and_the_root() throws Exception {
         Files.write(files.keyStore(), authorities.keyStore("twig"));
 

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class ReplacedCertificatesTest {
     }
 
     @Test
+    @Tag("slow")
     void all_certificates_and_their_authority_are_replaced_under_load() throws Exception {
         authorities = new Authorities(folder);
         authorities.found("old");

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EventStreamTest {
@@ -127,6 +128,7 @@ class EventStreamTest {
     }
 
     @Test
+    @Tag("slow")
     void one_client_that_does_not_read_neither_holds_up_the_others_nor_stays() throws IOException {
         connect();
         BufferedReader reader = reader(connect());

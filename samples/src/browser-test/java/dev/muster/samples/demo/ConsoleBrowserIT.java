@@ -20,11 +20,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console of one busy node, through a proxy. All that its users have named looks like HTML. */
+@Tag("slow")
 class ConsoleBrowserIT {
     private static final String TOKEN = "0123456789abcdef-token";
     private static final String ID = "<img src=x onerror=alert('secret-id')>" + "W".repeat(100);

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The consoles of three node processes, of which one is cut off and one is killed. */
+@Tag("slow")
 class ConsoleFaultsBrowserIT {
     @RegisterExtension
     static final Chromium CHROMIUM = new Chromium();

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  */
 class MailboxInterleavingsTest {
     @Test
+    @Tag("slow")
     void every_message_is_handled_by_one_thread_at_a_time_or_refused() {
         Interleavings.check(Leaving.class);
     }

@@ -20,6 +20,7 @@ class ScheduleTest {
             4, List.of(0, 1, 2, 3, 0, 1, 2, 3), ANY, 50, new Scenario.Limits(ANY, ANY, ANY, ANY, Scenario.Change.NONE));
 
     @Test
+    @Tag("slow")
     void a_minute_of_one_schedule() {
         run(Duration.ofMinutes(1), 1);
     }

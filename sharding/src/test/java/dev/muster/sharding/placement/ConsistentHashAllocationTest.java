@@ -24,6 +24,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -132,6 +133,7 @@ final class ConsistentHashAllocationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(
             strings = {"pekko.cluster.app-version = \"0.0.0-RC1\"", "pekko.cluster.roles = [\"muster:protocol:2\"]"})
     void while_two_releases_serve_shards_go_to_the_one_that_came_last_until_it_has_enough(String settings) {

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -140,6 +141,7 @@ final class PlacementTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {3, 5, 10, 20, 49})
     void neither_rival_moves_less_under_the_same_bound(int count) {
         Movement ours = Movement.ofJoins(hosts -> owners(Placement.of(hosts, SHARDS)), count, 40);

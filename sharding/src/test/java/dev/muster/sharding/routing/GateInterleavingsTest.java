@@ -26,6 +26,7 @@ class GateInterleavingsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_gate_that_runs_the_call_at_once_is_found_out() {
         assertThatExceptionOfType(LincheckAssertionError.class).isThrownBy(() -> Interleavings.check(RunsAtOnce.class));
     }

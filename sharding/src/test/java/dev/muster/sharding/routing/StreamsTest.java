@@ -39,11 +39,13 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** OutboundStreams and inbound streams between two actor systems over Artery on TCP. */
 @Timeout(180)
+@Tag("slow")
 class StreamsTest {
     private static final Duration LONG = Duration.ofMinutes(10);
 

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -108,6 +109,7 @@ class WireBoundsTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("allWays")
     void what_encodes_decodes_step_by_step_around_each_bound(Way way) {
         Stream<Content> depths =

@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -42,6 +43,7 @@ class DowningSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void nobody_is_removed_for_a_short_disturbance_or_for_one_link() {
         for (long seed = 1; seed <= GENTLE_SEEDS; seed++) {
             assertThat(GentleRun.run(seed, EnumSet.noneOf(Rule.class)))
@@ -51,6 +53,7 @@ class DowningSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void members_stay_when_as_many_as_they_are_join_and_end_at_once() {
         for (long seed = 1; seed <= STILLBORN_SEEDS; seed++) {
             assertThat(StillbornRun.run(seed, EnumSet.noneOf(Rule.class)))

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Beyond 32 members a routine renewal goes to some members only. Failure detection is what real nodes have. */
@@ -32,6 +33,7 @@ class LargeClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void nobody_loses_its_lease_when_a_fifth_of_all_messages_is_lost() {
         assertThat(lapsesUnderLoss(NONE)).isZero();
     }
@@ -42,6 +44,7 @@ class LargeClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void the_least_majority_keeps_its_leases_in_a_partition_and_removes_the_others() {
         World world = world(NONE);
         // Scattered, as a node of the model watches the next nine addresses only.
@@ -61,6 +64,7 @@ class LargeClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void random_faults_break_nothing_where_small_clusters_do_the_same() {
         for (long seed = 1; seed <= 20; seed++) {
             assertThat(RandomRun.run(seed, 7, 20, Optional.empty(), AS_IF_LARGE).violation())

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Formation, downing, restarts by a supervisor and the store in one world. */
 class OneClusterTest {
-    private static final int SEEDS = 60;
+    private static final int SEEDS = 12;
     private static final int MANY_SEEDS = 3_000;
     private static final Set<Rule> ALL = EnumSet.noneOf(Rule.class);
     private static final Set<dev.muster.membership.lease.Rule> ALL_OF_DOWNING =

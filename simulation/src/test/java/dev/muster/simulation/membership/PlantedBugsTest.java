@@ -6,10 +6,12 @@ import dev.muster.membership.swim.Rule;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The simulation bites: the machine without one of its rules is caught by random runs that the whole machine passes. */
+@Tag("slow")
 class PlantedBugsTest {
     private static final int MINUTES = 2;
 

@@ -22,6 +22,7 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -201,6 +202,7 @@ class RescueTest {
 
     /** Whatever stands on a page, the others are read, and no row is made up. */
     @Test
+    @Tag("slow")
     void noise_on_any_page_makes_nothing_up() throws IOException, SQLException {
         int pages = (int) (Files.size(whole) / 4096);
         Random random = new Random(17);
