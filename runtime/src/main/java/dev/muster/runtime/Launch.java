@@ -20,6 +20,8 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.startup.StartRefused;
+import dev.muster.sharding.startup.StoreChecks;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -72,6 +74,7 @@ record Launch(
                 SqliteSettings.from(config);
             }
             PluginSettings.check(config);
+            StoreChecks.validate(config, types);
             WithoutEffect.in(settings).forEach(log::warn);
             WithoutEffect.beside(application.root().keySet()).forEach(log::warn);
             WithoutEffect.misspelt(System.getProperties().stringPropertyNames(), values.keySet())
@@ -185,6 +188,9 @@ record Launch(
     public StartFailure failure(RuntimeException e) {
         if (e instanceof StartFailure failure) {
             return failure;
+        }
+        if (e instanceof StartRefused) {
+            return new StartFailure(String.valueOf(e.getMessage()), e);
         }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof BindException bind) {

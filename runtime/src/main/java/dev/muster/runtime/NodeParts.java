@@ -20,11 +20,14 @@ import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.join.Joining;
 import dev.muster.runtime.join.JournalProof;
+import dev.muster.runtime.startup.StoreReaders;
 import dev.muster.runtime.timeline.Timeline;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.release.Contract;
 import dev.muster.sharding.release.Releases;
+import dev.muster.sharding.startup.StoreChecks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -103,7 +106,7 @@ final class NodeParts {
         NodeSettings.Hosting hosting = launch.settings().hosting();
         this.sharding = closing.add(
                 Sharding.start(system, launch.types(), new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
-        this.releases = new Releases(system.classicSystem());
+        this.releases = new Releases(system.classicSystem(), launch.protocol().hash());
     }
 
     /** The one line from which a reader of the log knows what has been started, and on which data. */
@@ -134,17 +137,29 @@ final class NodeParts {
                 seesItself.complete(null);
             }
         };
+        StoreChecks checks = new StoreChecks(
+                system.classicSystem(),
+                types(),
+                launch.protocol().hash(),
+                () -> StoreReaders.view(system, settings()),
+                JournalLog::persistenceId);
         Subscription subscription = membership.subscribe(listener);
         try {
-            readContract();
+            if (launch.needsJournal()) {
+                checks.beforeJoin(awaitContract(releases.read()));
+            }
+            awaitContract(releases.agree());
             joining.join(self, seesItself, deadline);
         } finally {
             subscription.close();
         }
-        readContract(); // a member that had not seen this one yet may have changed it
+        // A member that had not seen this one yet may have changed the contract.
+        Contract contract = awaitContract(releases.agree());
+        if (launch.needsJournal()) {
+            checks.afterJoin(contract);
+        }
         releases.follow(
                 (ExtendedActorSystem) system.classicSystem(),
-                launch.protocol().hash(),
                 system.settings().config().getBoolean("muster.keep-rollback"));
         awaitLease();
         awaitDurableKeys();
@@ -156,9 +171,9 @@ final class NodeParts {
     }
 
     /** Fails if this release would lose something of what is stored. */
-    private void readContract() {
+    private static Contract awaitContract(CompletionStage<Contract> contract) {
         try {
-            releases.agree().toCompletableFuture().get(CONTRACT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return contract.toCompletableFuture().get(CONTRACT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartFailure("the start was interrupted while the node looked at what is stored", e);

@@ -1,5 +1,6 @@
 package dev.muster.persistence.cassandra;
 
+import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
@@ -15,7 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -28,6 +31,9 @@ public final class CassandraStoreReader extends StoreReader {
     private static final String STATE = "SELECT revision, timestamp, serializer_id, serializer_manifest, payload"
             + " FROM ${keyspace}.state WHERE persistence_id = ?";
 
+    private static final String FIRST_STATE_IDS = "SELECT persistence_id FROM ${keyspace}.state LIMIT 1000";
+    private static final String NEXT_STATE_IDS =
+            "SELECT persistence_id FROM ${keyspace}.state WHERE token(persistence_id) > token(?) LIMIT 1000";
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
 
     /** A page ends with the write that makes it so long, or is read at so late a time. */
@@ -58,6 +64,21 @@ public final class CassandraStoreReader extends StoreReader {
         return Optional.ofNullable(EncodedColumns.read(row, "serializer_id").decoded(serialization))
                 .map(value ->
                         new State(row.getLong("revision"), Instant.ofEpochMilli(row.getLong("timestamp")), value));
+    }
+
+    @Override
+    public StateIds stateIds(String entityType, Optional<String> after) {
+        CompletableFuture<BoundStatement> query =
+                after.isEmpty() ? session.bind(FIRST_STATE_IDS) : session.bind(NEXT_STATE_IDS, after.get());
+        List<String> ids = new ArrayList<>();
+        String last = null;
+        for (Row row : await(query.thenCompose(session::read)).currentPage()) {
+            last = Objects.requireNonNull(row.getString("persistence_id"));
+            if (last.startsWith(entityType + "|")) {
+                ids.add(last);
+            }
+        }
+        return new StateIds(ids, Optional.ofNullable(last));
     }
 
     @Override

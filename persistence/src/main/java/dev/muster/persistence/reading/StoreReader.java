@@ -37,11 +37,27 @@ public abstract class StoreReader implements AutoCloseable {
      */
     public record Page(List<EntityEvent<Object>> events, EventOffset next, boolean hasMore) {}
 
+    /**
+     * One page of the persistence ids of states.
+     *
+     * @param ids may be empty even though more follow
+     * @param next the position from which to continue; empty after the last page
+     */
+    public record StateIds(List<String> ids, Optional<String> next) {}
+
     /** For one task, which begins now. */
     protected StoreReader() {}
 
     /** The present state; empty if there is none, or it was erased. */
     public abstract Optional<State> state(String persistenceId);
+
+    /**
+     * Lists the persistence ids of the states of an entity type, in no particular order, possibly including erased ones. On Cassandra this pages
+     * through the states of all types.
+     *
+     * @param after empty for the first page, then {@link StateIds#next}
+     */
+    public abstract StateIds stateIds(String entityType, Optional<String> after);
 
     /** The newest snapshot. */
     public abstract Optional<SelectedSnapshot> snapshot(String persistenceId);

@@ -7,6 +7,8 @@ import dev.muster.persistence.reading.StoreReader;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorSystem;
@@ -20,6 +22,10 @@ import org.apache.pekko.serialization.SerializationExtension;
 public final class SqliteStoreReader extends StoreReader {
     private static final String STATE =
             "SELECT revision, timestamp, serializer_id, serializer_manifest, payload FROM state WHERE persistence_id = ?";
+
+    private static final String STATE_IDS = "SELECT persistence_id FROM state"
+            + " WHERE persistence_id > ? AND persistence_id < ? ORDER BY persistence_id LIMIT ?";
+    private static final int PAGE_IDS = 1000;
 
     private final Serialization serialization;
     private final SqliteStore store;
@@ -42,6 +48,21 @@ public final class SqliteStoreReader extends StoreReader {
                     ? Optional.empty()
                     : Optional.of(new State(row.getLong(1), Instant.ofEpochMilli(row.getLong(2)), value));
         }
+    }
+
+    @Override
+    public StateIds stateIds(String entityType, Optional<String> after) {
+        String from = after.orElse(entityType + '|');
+        String to = entityType + (char) ('|' + 1);
+        return await(store.read(statements -> {
+            List<String> ids = new ArrayList<>();
+            try (ResultSet rows = statements.query(STATE_IDS, from, to, PAGE_IDS)) {
+                while (rows.next()) {
+                    ids.add(rows.getString(1));
+                }
+            }
+            return new StateIds(ids, ids.size() < PAGE_IDS ? Optional.empty() : Optional.of(ids.get(PAGE_IDS - 1)));
+        }));
     }
 
     @Override

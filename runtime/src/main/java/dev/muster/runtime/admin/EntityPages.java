@@ -4,11 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.persistence.cassandra.CassandraStoreReader;
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.persistence.sqlite.SqliteStoreReader;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.startup.StoreReaders;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.inspection.StoredType;
@@ -23,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
@@ -223,9 +220,6 @@ final class EntityPages {
     }
 
     private StoreReader reader() {
-        ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
-        return node.settings().storage().store() == NodeSettings.Storage.Store.SQLITE
-                ? new SqliteStoreReader(system)
-                : new CassandraStoreReader(system);
+        return StoreReaders.open(node.system(), node.settings());
     }
 }

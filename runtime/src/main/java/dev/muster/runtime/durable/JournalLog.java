@@ -44,7 +44,12 @@ public final class JournalLog implements DurableLog {
     public JournalLog(ClassicActorSystemProvider system, NodeLease lease, String clusterName) {
         this.lease = lease;
         this.system = (ExtendedActorSystem) system.classicSystem();
-        this.persistenceId = "muster:durable-keys:" + clusterName;
+        this.persistenceId = persistenceId(clusterName);
+    }
+
+    /** The id under which the log of a cluster is stored. */
+    public static String persistenceId(String clusterName) {
+        return "muster:durable-keys:" + clusterName;
     }
 
     /** A journal takes the fence when an actor recovers, so each opening is a new one. */

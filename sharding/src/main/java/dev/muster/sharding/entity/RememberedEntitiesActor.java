@@ -62,6 +62,11 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
     /** No entity has such an id: theirs begin with the name of their type. Journals have it, so it must not change. */
     @Override
     public String persistenceId() {
+        return persistenceId(typeName, shard);
+    }
+
+    /** The id under which the list of a shard is stored. */
+    public static String persistenceId(String typeName, int shard) {
         return "$roster|" + typeName + "|" + shard;
     }
 

@@ -201,7 +201,7 @@ public final class Forms {
     }
 
     /** Whether entities of the type store events. */
-    boolean isEventSourced() {
+    public boolean isEventSourced() {
         return !events.isEmpty();
     }
 

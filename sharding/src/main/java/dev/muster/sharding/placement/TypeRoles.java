@@ -3,6 +3,7 @@ package dev.muster.sharding.placement;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
+import dev.muster.sharding.release.ReleaseRoles;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.SortedMap;
@@ -16,7 +17,7 @@ import java.util.TreeSet;
  * role is of a release that did not say it yet, and hosts the types of all others.
  */
 public final class TypeRoles {
-    private static final String HOSTS = MembershipView.OWN_ROLES + "hosts:";
+    private static final String HOSTS = ReleaseRoles.HOSTS;
     private static final String REMEMBERS = MembershipView.OWN_ROLES + "remembers:";
 
     private TypeRoles() {}

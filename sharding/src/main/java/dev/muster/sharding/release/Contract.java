@@ -1,6 +1,7 @@
 package dev.muster.sharding.release;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.codec.OtherRelease;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.forms.Comparison;
 import dev.muster.sharding.forms.Finding;
@@ -15,7 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
@@ -26,9 +29,16 @@ import java.util.function.Predicate;
  *
  * @param types by the name of the entity type
  * @param steps by the name of the workflow; only for a warning, so a release that does not know them may drop them
+ * @param absent the types that the contract's release does not host: those that a newer release is introducing, and those that were dropped
+ * @param joined the protocols of the other releases that have joined since the contract was settled, by protocol hash. Members check the
+ *     requests that they store against these. An older version of Muster drops this and {@code absent} when it rewrites the contract
  */
 @Pure
-public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNames> steps) {
+public record Contract(
+        SortedMap<String, Terms> types,
+        SortedMap<String, StepNames> steps,
+        SortedSet<String> absent,
+        SortedMap<String, List<String>> joined) {
     /** Of a store that says nothing yet. */
     public static final Contract NONE = new Contract(Collections.emptySortedMap());
 
@@ -38,11 +48,13 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
     public Contract {
         types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
         steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
+        absent = Collections.unmodifiableSortedSet(new TreeSet<>(absent));
+        joined = Collections.unmodifiableSortedMap(new TreeMap<>(joined));
     }
 
     /** One that knows no steps. */
     public Contract(SortedMap<String, Terms> types) {
-        this(types, Collections.emptySortedMap());
+        this(types, Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedMap());
     }
 
     /**
@@ -162,7 +174,11 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
     public Contract joinedBy(Collection<TypeProtocol> protocols) {
         SortedMap<String, StepNames> nextSteps = new TreeMap<>(steps);
         SortedMap<String, Terms> next = new TreeMap<>(types);
+        SortedSet<String> nextAbsent = new TreeSet<>(absent);
         for (TypeProtocol protocol : stored(protocols)) {
+            if (!types.isEmpty() && !types.containsKey(protocol.name())) {
+                nextAbsent.add(protocol.name());
+            }
             List<String> lines = protocol.forms().lines();
             next.merge(
                     protocol.name(),
@@ -173,7 +189,60 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
                 nextSteps.put(protocol.name(), before.joinedBy(protocol.steps()));
             }
         }
-        return new Contract(next, nextSteps);
+        return new Contract(next, nextSteps, nextAbsent, joined);
+    }
+
+    /** Adds the protocol of a joining release, unless it is the contract's own. */
+    Contract withRelease(String protocolHash, Collection<TypeProtocol> protocols) {
+        if (isSettledFor(protocols)) {
+            return this;
+        }
+        SortedMap<String, List<String>> next = new TreeMap<>(joined);
+        next.put(protocolHash, linesOf(formsOf(protocols)));
+        return new Contract(types, steps, absent, next);
+    }
+
+    /** Whether these are exactly the stored types of the contract's release, in the same forms. */
+    boolean isSettledFor(Collection<TypeProtocol> protocols) {
+        return linesOf(hosted()).equals(linesOf(formsOf(protocols)));
+    }
+
+    /**
+     * The releases that have to read the requests that a node with these types stores: the contract's own, which may come back, and those of the
+     * current members.
+     *
+     * @param memberHashes the protocol hashes of the members that differ from this node
+     */
+    List<OtherRelease> otherReleases(Collection<TypeProtocol> protocols, Collection<String> memberHashes) {
+        SortedMap<String, Forms> own = formsOf(protocols);
+        List<OtherRelease> others = new ArrayList<>();
+        if (!isSettledFor(protocols)) {
+            others.add(new OtherRelease(own, hosted()));
+        }
+        joined.forEach((hash, lines) -> {
+            if (memberHashes.contains(hash)) {
+                others.add(new OtherRelease(own, Forms.parse(lines)));
+            }
+        });
+        return others;
+    }
+
+    /** The stored types of the contract's release. */
+    private SortedMap<String, Forms> hosted() {
+        return Forms.parse(types.entrySet().stream()
+                .filter(type -> !absent.contains(type.getKey()))
+                .flatMap(type -> type.getValue().present().stream())
+                .toList());
+    }
+
+    private static SortedMap<String, Forms> formsOf(Collection<TypeProtocol> protocols) {
+        SortedMap<String, Forms> forms = new TreeMap<>();
+        stored(protocols).forEach(protocol -> forms.put(protocol.name(), protocol.forms()));
+        return forms;
+    }
+
+    private static List<String> linesOf(SortedMap<String, Forms> types) {
+        return types.values().stream().flatMap(forms -> forms.lines().stream()).toList();
     }
 
     /** The same once all members serve these types in the same form. */
@@ -185,7 +254,9 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
                     protocol.name(),
                     (name, terms) -> terms == null ? new Terms(lines, List.of(), false) : terms.replacedBy(lines));
         }
-        return new Contract(next, steps);
+        SortedSet<String> nextAbsent = new TreeSet<>(next.keySet());
+        nextAbsent.removeAll(formsOf(protocols).keySet());
+        return new Contract(next, steps, nextAbsent, Collections.emptySortedMap());
     }
 
     private static List<TypeProtocol> stored(Collection<TypeProtocol> protocols) {
@@ -195,13 +266,16 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
     }
 
     /** What must be able to read what entities of a type write; none if the contract does not know the type. */
-    Optional<Forms> readerOf(String typeName) {
+    public Optional<Forms> readerOf(String typeName) {
         return Optional.ofNullable(types.get(typeName))
                 .flatMap(terms ->
                         Optional.ofNullable(Forms.parse(terms.present()).get(typeName)));
     }
 
-    /** As lines of text: what is present begins with {@code =}, what the n-th former release has stored with n and a blank, steps with {@code >}. */
+    /**
+     * As lines of text: what is present begins with {@code =}, what the n-th former release has stored with n and a blank, steps with {@code >},
+     * an absent type with {@code -}, and the protocol of a joined release with {@code +} and its hash.
+     */
     public List<String> toText() {
         List<String> text = new ArrayList<>();
         for (Map.Entry<String, Terms> type : types.entrySet()) {
@@ -216,6 +290,8 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
             }
         }
         steps.forEach((name, names) -> text.add("> " + name + " " + names.toText()));
+        absent.forEach(name -> text.add("- " + name));
+        joined.forEach((hash, lines) -> lines.forEach(line -> text.add("+" + hash + " " + line)));
         return text;
     }
 
@@ -225,6 +301,8 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
         SortedMap<String, SortedMap<Integer, List<String>>> former = new TreeMap<>();
         Set<String> contested = new HashSet<>();
         SortedMap<String, StepNames> steps = new TreeMap<>();
+        SortedSet<String> absent = new TreeSet<>();
+        SortedMap<String, List<String>> joined = new TreeMap<>();
         for (String line : text) {
             int blank = line.indexOf(' ');
             String mark = line.substring(0, Math.max(0, blank));
@@ -234,6 +312,11 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
                 present.computeIfAbsent(owner, name -> new ArrayList<>()).add(rest);
             } else if (mark.equals("?")) {
                 contested.add(owner);
+            } else if (mark.equals("-")) {
+                absent.add(owner);
+            } else if (mark.startsWith("+")) {
+                joined.computeIfAbsent(mark.substring(1), hash -> new ArrayList<>())
+                        .add(rest);
             } else if (mark.equals(">")) {
                 steps.put(owner, StepNames.ofText(rest.substring(owner.length() + 1)));
             } else if (mark.matches("\\d{1,9}")) {
@@ -250,6 +333,6 @@ public record Contract(SortedMap<String, Terms> types, SortedMap<String, StepNam
                         new ArrayList<>(former.getOrDefault(name, Collections.emptySortedMap())
                                 .values()),
                         contested.contains(name))));
-        return new Contract(types, steps);
+        return new Contract(types, steps, absent, joined);
     }
 }

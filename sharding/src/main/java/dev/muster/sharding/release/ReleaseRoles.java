@@ -5,6 +5,9 @@ import java.util.Collection;
 
 /** The hash of a member's protocol as a role, which its cluster gossips with it. Members of releases before this one have none: their hash is equal. */
 public final class ReleaseRoles {
+    /** The prefix of the role for each entity type that a member hosts. On its own, it is the role of a member that hosts none. */
+    public static final String HOSTS = MembershipView.OWN_ROLES + "hosts:";
+
     private static final String PROTOCOL = MembershipView.OWN_ROLES + "protocol:";
 
     private ReleaseRoles() {}
@@ -31,9 +34,9 @@ public final class ReleaseRoles {
         return !roles.isEmpty() && protocolHash(roles).isEmpty();
     }
 
-    /** Whether a member with these roles has another protocol than one with this hash. */
-    static boolean differ(Collection<String> roles, String protocolHash) {
+    /** Whether a member with these roles has another protocol than one with this hash. One that hosts no entities reads nothing, and does not count. */
+    public static boolean differ(Collection<String> roles, String protocolHash) {
         String theirs = protocolHash(roles);
-        return !theirs.isEmpty() && !theirs.equals(protocolHash);
+        return !theirs.isEmpty() && !theirs.equals(protocolHash) && !roles.contains(HOSTS);
     }
 }

@@ -1,12 +1,16 @@
 package dev.muster.sharding.release;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.codec.OtherRelease;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.forms.Forms;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -28,12 +32,21 @@ public final class Releases {
     private static final long RETRY_MILLIS = 100;
     private static final int MOST_TRIES = 300;
 
+    private final String protocolHash;
     private final Supplier<Collection<TypeProtocol>> types;
     private final Function<String, Rollout> rollouts;
     private final ContractStore store;
     private final Executor later;
     /** As it was read or written last. */
     private volatile Contract known = Contract.NONE;
+
+    private volatile boolean isNew;
+
+    /** The protocol hashes of the members of other releases. Guarded by this. */
+    private Set<String> memberHashes = Set.of();
+
+    /** The contract from which the protocols of those members are taken; it may be newer than {@link #known}. Guarded by this. */
+    private Contract latest = Contract.NONE;
 
     /** This node's release cannot serve what is stored. */
     public static final class UnreadableStore extends IllegalStateException {
@@ -46,8 +59,9 @@ public final class Releases {
     }
 
     /** For the entity types that this actor system hosts by now. */
-    public Releases(ActorSystem system) {
+    public Releases(ActorSystem system, String protocolHash) {
         this(
+                protocolHash,
                 Protocols.of(system)::all,
                 Protocols.of(system)::rollout,
                 new DurableContractStore(system),
@@ -56,10 +70,12 @@ public final class Releases {
 
     /** Tries again by {@code later}. */
     Releases(
+            String protocolHash,
             Supplier<Collection<TypeProtocol>> types,
             Function<String, Rollout> rollouts,
             ContractStore store,
             Executor later) {
+        this.protocolHash = protocolHash;
         this.types = types;
         this.rollouts = rollouts;
         this.store = store;
@@ -67,12 +83,57 @@ public final class Releases {
     }
 
     /**
+     * Reads the contract without changing it.
+     *
+     * @return fails as {@link #agree} does; an empty contract if no type of this node stores anything
+     */
+    public CompletionStage<Contract> read() {
+        return replace(UnaryOperator.identity(), () -> false, MOST_TRIES);
+    }
+
+    /**
      * Compares what is stored with what this node's entities can read, and has them write what the contract can read.
      *
      * @return fails with {@link UnreadableStore} if something would be lost; tries for half a minute if the store fails
      */
-    public CompletionStage<Void> agree() {
-        return replace(found -> found.joinedBy(types()), () -> true, MOST_TRIES).thenAccept(this::apply);
+    public CompletionStage<Contract> agree() {
+        return replace(found -> found.joinedBy(types()).withRelease(protocolHash, types()), () -> true, MOST_TRIES)
+                .thenApply(contract -> {
+                    apply(contract);
+                    return contract;
+                });
+    }
+
+    /**
+     * Checks stored requests against the releases of these members from now on.
+     *
+     * @param hashes the protocol hashes of the members that differ from this node
+     * @return false if the protocol of one of them is not known, which {@link #reloadJoined} may change
+     */
+    synchronized boolean setMembers(Set<String> hashes) {
+        if (!hashes.equals(memberHashes)) {
+            memberHashes = Set.copyOf(hashes);
+            updateOtherReleases(latest);
+        }
+        return latest.joined().keySet().containsAll(hashes);
+    }
+
+    /** Reads the protocols that other releases have added to the contract before they joined. */
+    CompletionStage<Void> reloadJoined() {
+        return read().thenAccept(this::addJoined);
+    }
+
+    /** Takes only the protocols, because the contract may have been settled while it was being read. */
+    private synchronized void addJoined(Contract found) {
+        SortedMap<String, List<String>> joined = new TreeMap<>(latest.joined());
+        joined.putAll(found.joined());
+        updateOtherReleases(new Contract(latest.types(), latest.steps(), latest.absent(), joined));
+    }
+
+    private synchronized void updateOtherReleases(Contract contract) {
+        latest = contract;
+        List<OtherRelease> others = contract.otherReleases(types(), memberHashes);
+        types().forEach(type -> rollouts.apply(type.name()).setOtherReleases(others));
     }
 
     /** Another release has come: what is stored may have been written by it. */
@@ -84,7 +145,7 @@ public final class Releases {
     }
 
     /** From now on, follows the members of the cluster; once, when the node is up. */
-    public void follow(ExtendedActorSystem system, String protocolHash, boolean isHeld) {
+    public void follow(ExtendedActorSystem system, boolean isHeld) {
         for (TypeProtocol type : types()) {
             Forms reader = rollouts.apply(type.name()).reader();
             if (reader != null) {
@@ -97,12 +158,13 @@ public final class Releases {
 
     /** Whether another release counts for some type. */
     boolean isUnsettled() {
-        return types().stream().anyMatch(type -> rollouts.apply(type.name()).isUnderWay());
+        return isNew()
+                || types().stream().anyMatch(type -> rollouts.apply(type.name()).isUnderWay());
     }
 
-    /** Whether some type writes for another release than this one. */
+    /** Whether the contract is that of another release, which has other forms or other types. */
     boolean isNew() {
-        return types().stream().anyMatch(type -> rollouts.apply(type.name()).reader() != null);
+        return isNew;
     }
 
     /**
@@ -151,6 +213,8 @@ public final class Releases {
 
     private void apply(Contract contract) {
         known = contract;
+        isNew = !contract.isSettledFor(types());
+        updateOtherReleases(contract);
         for (TypeProtocol type : types()) {
             Forms reader = contract.readerOf(type.name())
                     .filter(forms -> !forms.lines().equals(type.forms().lines()))

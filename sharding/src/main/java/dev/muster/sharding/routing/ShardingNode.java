@@ -57,6 +57,7 @@ public final class ShardingNode implements Incoming, Abilities {
     static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
 
     private static final String KEEP_ROLLBACK = "muster.keep-rollback";
+    private static final String RETIRED_TYPES = "muster.retired-types";
 
     private final ExtendedActorSystem system;
     private final Cluster cluster;
@@ -71,6 +72,7 @@ public final class ShardingNode implements Incoming, Abilities {
     private final Set<String> unfenced;
 
     private final boolean keepsRollback;
+    private final Set<String> retiredTypes;
     private final Observers observers;
     private final AtomicLong numbers = new AtomicLong();
     private final ActorRef controlActor;
@@ -82,6 +84,7 @@ public final class ShardingNode implements Incoming, Abilities {
         Config config = system.settings().config();
         this.unfenced = unfenced(config);
         this.keepsRollback = config.hasPath(KEEP_ROLLBACK) && config.getBoolean(KEEP_ROLLBACK);
+        this.retiredTypes = config.hasPath(RETIRED_TYPES) ? Set.copyOf(config.getStringList(RETIRED_TYPES)) : Set.of();
         this.observers = Observers.of(system);
         this.self = idOf(cluster.selfUniqueAddress());
         this.lease = NodeLease.of(Adapter.toTyped(system));
@@ -304,6 +307,11 @@ public final class ShardingNode implements Incoming, Abilities {
     @Override
     public boolean includeFence(String typeName) {
         return !unfenced.contains(typeName) && !unfenced.contains("*");
+    }
+
+    /** Whether the application has given up a type for good: it is listed as retired, no member hosts it, and no rollback will bring it back. */
+    boolean isRetired(String typeName) {
+        return retiredTypes.contains(typeName) && !keepsRollback && areAll(roles -> !TypeRoles.isHost(roles, typeName));
     }
 
     private static Set<String> unfenced(Config config) {

@@ -2,6 +2,7 @@ package dev.muster.sharding.routing;
 
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.asks.PendingAsk;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
@@ -32,6 +33,10 @@ public final class StoredMessages implements Courier {
 
     @Override
     public CompletionStage<@Nullable Object> send(Outgoing message, SendKey key) {
+        if (node.isRetired(message.to().type())) {
+            return CompletableFuture.failedFuture(
+                    new RequestRejected("the entity type " + message.to().type() + " is retired"));
+        }
         try {
             Region region = region(message.to());
             Class<?> asked = region.protocol().requestClass(message.message());
@@ -55,6 +60,9 @@ public final class StoredMessages implements Courier {
 
     @Override
     public Object read(Outgoing message) {
+        if (node.isRetired(message.to().type())) {
+            return message.message(); // its class is gone, so only a workflow can react to the rejection
+        }
         return region(message.to()).protocol().request(message.message());
     }
 

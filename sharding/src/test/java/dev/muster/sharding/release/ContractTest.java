@@ -160,6 +160,32 @@ class ContractTest {
     }
 
     @Test
+    void a_new_type_is_absent_from_the_contracts_release_until_the_rollout_is_over() {
+        List<TypeProtocol> both = List.of(CART, BASKET);
+
+        Contract during = Contract.NONE.joinedBy(List.of(CART)).joinedBy(both);
+
+        assertThat(during.absent()).containsExactly("Basket");
+        assertThat(during.isSettledFor(List.of(CART))).isTrue();
+        assertThat(during.settledBy(both).isSettledFor(both)).isTrue();
+        assertThat(during.settledBy(List.of(BASKET)).absent()).containsExactly("Cart");
+    }
+
+    @Test
+    void the_protocol_of_a_joined_release_counts_only_while_one_of_its_nodes_is_a_member() {
+        List<TypeProtocol> both = List.of(CART, BASKET);
+        Contract written = Contract.NONE.joinedBy(List.of(CART)).joinedBy(both).withRelease("2a", both);
+
+        Contract read = Contract.ofText(written.toText());
+
+        assertThat(read).isEqualTo(written);
+        assertThat(read.otherReleases(List.of(CART), List.of())).isEmpty();
+        assertThat(read.otherReleases(List.of(CART), List.of("2a")))
+                .singleElement()
+                .satisfies(other -> assertThat(other.theirs()).containsOnlyKeys("Cart", "Basket"));
+    }
+
+    @Test
     void a_test_of_an_application_compares_it_with_the_release_before(@TempDir Path folder) throws Exception {
         Path file = folder.resolve("protocol.txt");
         ProtocolTable first = ProtocolTable.of(List.of(EntityType.of(Cart.class, Cart::new)));

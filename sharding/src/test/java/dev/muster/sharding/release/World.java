@@ -126,8 +126,12 @@ final class World {
 
         Node(Release release) {
             this.release = release;
-            this.agreement =
-                    new Releases(() -> List.of(release.protocol()), name -> rollout, store, task -> pending.add(task));
+            this.agreement = new Releases(
+                    "release-" + releases.indexOf(release),
+                    () -> List.of(release.protocol()),
+                    name -> rollout,
+                    store,
+                    task -> pending.add(task));
         }
 
         void join() {
@@ -162,9 +166,11 @@ final class World {
             }
         }
 
+        /** A write of a node that has ended may still arrive, but that node decides nothing more. */
         private boolean isAlone() {
-            return fault == Fault.SETTLES_BESIDE_OTHERS
-                    || members.stream().allMatch(node -> node.release.equals(release));
+            return !hasEnded
+                    && (fault == Fault.SETTLES_BESIDE_OTHERS
+                            || members.stream().allMatch(node -> node.release.equals(release)));
         }
 
         private void up() {

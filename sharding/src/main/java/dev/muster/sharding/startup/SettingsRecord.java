@@ -1,0 +1,47 @@
+package dev.muster.sharding.startup;
+
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The settings that the data in a store was written with. Each value belongs to a scope, which is an entity type or the log of durable keys, so
+ * applications with different types can share a store. The stored form is one line for each value, {@code scope key=value}. Keys that this version
+ * does not know are kept.
+ *
+ * @param values keyed by the scope and the key, separated by a space
+ */
+record SettingsRecord(SortedMap<String, String> values) {
+    static final SettingsRecord EMPTY = new SettingsRecord(Collections.emptySortedMap());
+
+    SettingsRecord {
+        values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
+    }
+
+    Optional<String> get(String scope, String key) {
+        return Optional.ofNullable(values.get(scope + " " + key));
+    }
+
+    SettingsRecord with(String scope, String key, String value) {
+        SortedMap<String, String> next = new TreeMap<>(values);
+        next.put(scope + " " + key, value);
+        return new SettingsRecord(next);
+    }
+
+    String toText() {
+        return values.entrySet().stream()
+                .map(value -> value.getKey() + "=" + value.getValue())
+                .collect(Collectors.joining("\n"));
+    }
+
+    static SettingsRecord parse(String text) {
+        SortedMap<String, String> values = new TreeMap<>();
+        text.lines()
+                .map(line -> line.split("=", 2))
+                .filter(parts -> parts.length == 2)
+                .forEach(parts -> values.put(parts[0], parts[1]));
+        return new SettingsRecord(values);
+    }
+}

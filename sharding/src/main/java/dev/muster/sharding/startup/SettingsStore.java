@@ -1,0 +1,104 @@
+package dev.muster.sharding.startup;
+
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.storage.StoredState;
+import dev.muster.sharding.storage.TypeStorage;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+
+/**
+ * Keeps the {@link SettingsRecord} in the table of states, under an id that no entity can have. It is separate from the release contract, because
+ * older versions of Muster rewrite that without the lines that they do not know. Calls block.
+ */
+final class SettingsStore {
+    private static final String PERSISTENCE_ID = "muster settings|";
+    private static final String FORM = "settings";
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final int MAX_BACKOFF_MILLIS = 200;
+
+    private final ActorSystem system;
+    private final StoreScanner scanner;
+
+    SettingsStore(ActorSystem system, StoreScanner scanner) {
+        this.system = system;
+        this.scanner = scanner;
+    }
+
+    /** Reads the record without taking its fence. */
+    SettingsRecord read() {
+        return retry(
+                () -> scanner.state(PERSISTENCE_ID).map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
+    }
+
+    /** Replaces the record atomically, and writes nothing if {@code change} leaves it as it is. The function may run several times. */
+    void update(UnaryOperator<SettingsRecord> change) {
+        retry(() -> {
+            SettingsRecord seen = read();
+            return change.apply(seen).equals(seen) ? seen : replace(change);
+        });
+    }
+
+    /** Reading takes the fence, so the write fails if another node has read the record since. */
+    private SettingsRecord replace(UnaryOperator<SettingsRecord> change) {
+        DurableStateUpdateStore<Object> states = TypeStorage.states(system);
+        GetObjectResult<Object> found = await(states.getObject(PERSISTENCE_ID));
+        SettingsRecord next = change.apply(
+                found.value().map(value -> decode((StoredState) value)).orElse(SettingsRecord.EMPTY));
+        Cbor text = new Cbor(next.toText().getBytes(StandardCharsets.UTF_8));
+        await(states.upsertObject(PERSISTENCE_ID, found.revision() + 1, new StoredState(new Encoded(FORM, text)), ""));
+        return next;
+    }
+
+    private static SettingsRecord decode(StoredState stored) {
+        return SettingsRecord.parse(new String(stored.state().cbor().bytes(), StandardCharsets.UTF_8));
+    }
+
+    /** Nodes that start together take the fence from each other, and the store itself may still be starting. */
+    private static SettingsRecord retry(Supplier<SettingsRecord> attempt) {
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+        while (true) {
+            try {
+                return attempt.get();
+            } catch (IllegalStateException failure) {
+                if (System.nanoTime() - deadlineNanos >= 0) {
+                    throw failed(failure);
+                }
+            }
+            try {
+                Thread.sleep(ThreadLocalRandom.current().nextInt(MAX_BACKOFF_MILLIS));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new StartRefused("the start was interrupted while the node read the stored settings", e);
+            }
+        }
+    }
+
+    private static StartRefused failed(IllegalStateException failure) {
+        return new StartRefused(
+                "failed for " + TIMEOUT.toSeconds()
+                        + " s to access the settings in the store; check that the store works: " + failure.getMessage(),
+                failure);
+    }
+
+    private static <T> T await(CompletionStage<T> answer) {
+        try {
+            return answer.toCompletableFuture().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IllegalStateException(String.valueOf(e.getCause() == null ? e : e.getCause()), e);
+        }
+    }
+}

@@ -1,0 +1,362 @@
+package dev.muster.sharding.startup;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.codec.Protocols;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.placement.TypeRoles;
+import dev.muster.sharding.release.Contract;
+import dev.muster.sharding.release.ReleaseRoles;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.slf4j.Logger;
+
+/**
+ * Refuses the start of a node that would strand stored data, because a setting differs from the one that the data was written with, or because its
+ * release cannot finish pending work. Events and states are checked by the {@link Contract}.
+ *
+ * <p>The checks run {@linkplain #beforeJoin before the node joins}, so that a refused node has had no effect on the cluster. They are completed
+ * {@linkplain #afterJoin once it is up}, for three reasons. Members of another release only now stop storing requests that this one cannot read. Only
+ * now is it known whether another member hosts a type that this node lacks. And only now has the cluster confirmed the number of shards, so that a
+ * misconfigured node cannot record a wrong one.
+ *
+ * <p>Calls block. Not thread safe.
+ */
+public final class StoreChecks {
+    /** The types whose pending work this release abandons. */
+    static final String RETIRED_TYPES = "muster.retired-types";
+
+    private static final String CHANGED_SETTINGS = "muster.changed-settings";
+    private static final String SHARDS = "muster.shards";
+    private static final String CLUSTER_NAME = "muster.cluster-name";
+    private static final String LARGEST_MESSAGE = "muster.largest-message";
+    private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
+    private static final List<String> CHANGEABLE = List.of(SHARDS, CLUSTER_NAME, EVENT_LOG);
+
+    /** The name of the cluster that hosts a type; empty once it has dropped the type with nothing pending. */
+    private static final String HOSTED_BY = "hosted-by";
+
+    /** The scope of the log of durable keys. No entity type has a colon in its name. */
+    private static final String DURABLE_KEYS = "muster:durable-keys";
+
+    private static final int DEFAULT_SHARDS = 256;
+    private static final int MAX_LISTED_CANDIDATES = 8;
+    private static final Logger LOG = OneLineLogger.of(StoreChecks.class);
+
+    private final ActorSystem system;
+    private final Config config;
+    private final int shards;
+    private final String clusterName;
+    private final UnaryOperator<String> durableLogIds;
+    private final String protocolHash;
+    private final StoreScanner scanner;
+    private final SettingsStore store;
+    private final Collection<TypeProtocol> protocols;
+    private final SortedSet<String> remembered = new TreeSet<>();
+
+    /** The types of this node that have something in the store. */
+    private final SortedMap<String, TypeProtocol> types = new TreeMap<>();
+
+    /** The contract as it was checked before the join. */
+    private Contract checked = Contract.NONE;
+
+    /**
+     * For a node that uses a store and already hosts its entity types.
+     *
+     * @param durableLogIds maps the name of a cluster to the persistence id of its log of durable keys
+     */
+    public StoreChecks(
+            ActorSystem system,
+            List<EntityType<?>> entityTypes,
+            String protocolHash,
+            Supplier<StoreView> views,
+            UnaryOperator<String> durableLogIds) {
+        this.system = system;
+        this.config = system.settings().config();
+        this.shards = config.getInt(SHARDS);
+        this.clusterName = config.getString(CLUSTER_NAME);
+        this.durableLogIds = durableLogIds;
+        this.protocolHash = protocolHash;
+        this.scanner = new StoreScanner(views);
+        this.store = new SettingsStore(system, scanner);
+        this.protocols = Protocols.of(system).all();
+        entityTypes.stream()
+                .filter(type -> type.settings().remember() == Remember.ENTITIES)
+                .forEach(type -> remembered.add(type.name()));
+        protocols.stream()
+                .filter(protocol -> protocol.isStored() || remembered.contains(protocol.name()))
+                .forEach(protocol -> types.put(protocol.name(), protocol));
+    }
+
+    /**
+     * Validates the two settings by which a release accepts what would otherwise be refused.
+     *
+     * @throws IllegalArgumentException if one has an entry that cannot be meant
+     */
+    public static void validate(Config config, List<EntityType<?>> entityTypes) {
+        for (String key : config.getStringList(CHANGED_SETTINGS)) {
+            if (!CHANGEABLE.contains(key)) {
+                throw new IllegalArgumentException(
+                        CHANGED_SETTINGS + " may contain only " + CHANGEABLE + ", but contains " + key);
+            }
+        }
+        for (EntityType<?> type : entityTypes) {
+            if (config.getStringList(RETIRED_TYPES).contains(type.name())) {
+                throw new IllegalArgumentException(RETIRED_TYPES + " contains " + type.name()
+                        + ", which this node hosts; remove it from the setting or from the node");
+            }
+        }
+    }
+
+    /**
+     * Runs the checks that need no cluster.
+     *
+     * @param contract as it is before this release is added to it
+     * @throws StartRefused with the cause and the remedy
+     */
+    public void beforeJoin(Contract contract) {
+        checked = contract;
+        SettingsRecord record = store.read();
+        requireSameSettings(record);
+        requireShardsFitData(contract, record);
+
+        // An absent type may belong to a newer release that is still being rolled out, which only the members show.
+        Set<String> dropped =
+                dropped(contract, record, type -> !contract.absent().contains(type));
+        PendingWorkCheck check = new PendingWorkCheck(scanner, contract, protocols, dropped, loweredLimit(record));
+        require(check, record);
+        check.changedReplies()
+                .forEach((type, requests) -> LOG.warn(
+                        "The replies of {} to {} have changed. If one was stored for once(...) and this release cannot decode it,"
+                                + " a repeat of that key fails with UnserializableMessage; the request does not run again",
+                        type,
+                        requests));
+        if (contract.types().isEmpty()) {
+            // This tells the nodes that start together with this one that the store has no older data to examine.
+            store.update(this::withOwnTypes);
+        }
+    }
+
+    /**
+     * Completes the checks, and records the settings of this node.
+     *
+     * @param contract as it is now that the node is up
+     * @throws StartRefused with the cause and the remedy
+     */
+    public void afterJoin(Contract contract) {
+        SettingsRecord record = store.read();
+        boolean hasChanged = checked.types().keySet().stream().anyMatch(type -> !isSame(contract, type));
+        boolean mustRepeat = hasChanged || isFirstOfItsRelease();
+        Set<String> unhosted = dropped(contract, record, type -> !isHostedByMember(type));
+        Set<String> dropped = dropped(
+                contract,
+                record,
+                type -> checked.absent().contains(type)
+                        ? unhosted.contains(type)
+                        : mustRepeat && checked.types().containsKey(type));
+        if (mustRepeat || !dropped.isEmpty()) {
+            require(new PendingWorkCheck(scanner, contract, protocols, dropped, Integer.MAX_VALUE), record);
+        }
+        store.update(found -> {
+            requireSameSettings(found);
+            SettingsRecord next = withOwnSettings(withOwnTypes(found));
+            for (String type : unhosted) {
+                // Later starts need not examine a type that was dropped for good with nothing pending.
+                if (checked.absent().contains(type) && !isHostedByMember(type)) {
+                    next = next.with(type, HOSTED_BY, "");
+                }
+            }
+            return next;
+        });
+    }
+
+    private boolean isSame(Contract contract, String type) {
+        return presentLines(checked, type).equals(presentLines(contract, type));
+    }
+
+    private static List<String> presentLines(Contract contract, String type) {
+        Contract.Terms terms = contract.types().get(type);
+        return terms == null ? List.of() : terms.present();
+    }
+
+    private void require(PendingWorkCheck check, SettingsRecord record) {
+        Optional<String> obstacle = check.findObstacle(type -> record.get(type, SHARDS)
+                .map(Integer::parseInt)
+                .orElse(types.containsKey(type) ? shards : ShardEvidence.MAX_SHARDS));
+        if (obstacle.isPresent()) {
+            throw new StartRefused(obstacle.get());
+        }
+    }
+
+    /** The types of this cluster that this release neither has nor retires. */
+    private Set<String> dropped(Contract contract, SettingsRecord record, Predicate<String> condition) {
+        Set<String> dropped = new TreeSet<>(contract.types().keySet());
+        dropped.removeAll(types.keySet());
+        config.getStringList(RETIRED_TYPES).forEach(dropped::remove);
+        dropped.removeIf(
+                type -> !record.get(type, HOSTED_BY).orElse(clusterName).equals(clusterName));
+        dropped.removeIf(condition.negate());
+        return dropped;
+    }
+
+    private int loweredLimit(SettingsRecord record) {
+        int limit = Protocols.of(system).limit().bytes();
+        boolean isLowered = types.keySet().stream()
+                .flatMap(type -> record.get(type, LARGEST_MESSAGE).stream())
+                .anyMatch(stored -> Integer.parseInt(stored) > limit);
+        return isLowered ? limit : Integer.MAX_VALUE;
+    }
+
+    private void requireSameSettings(SettingsRecord record) {
+        types.forEach((name, protocol) -> fixedSettings(protocol)
+                .forEach((key, value) -> record.get(name, key)
+                        .filter(stored -> !stored.equals(value) && !isChanged(key))
+                        .ifPresent(stored -> {
+                            throw differs("the entities of " + name, key, stored, value);
+                        })));
+        if (hasDurableKeys() && !isChanged(CLUSTER_NAME)) {
+            record.get(DURABLE_KEYS, CLUSTER_NAME)
+                    .filter(stored -> !stored.equals(clusterName))
+                    .filter(stored -> hasDurableLog(stored) && !hasDurableLog(clusterName))
+                    .ifPresent(stored -> {
+                        throw differs("the durable keys", CLUSTER_NAME, stored, clusterName);
+                    });
+        }
+    }
+
+    /** The settings that must keep their value while a type has stored data. */
+    private Map<String, String> fixedSettings(TypeProtocol protocol) {
+        SortedMap<String, String> values = new TreeMap<>();
+        values.put(SHARDS, Integer.toString(shards));
+        boolean isCassandra = EVENT_LOG.startsWith(config.getString("pekko.persistence.journal.plugin"));
+        if (isCassandra && protocol.isEventSourced()) {
+            values.put(EVENT_LOG, config.hasPath(EVENT_LOG) ? "its default" : "null");
+        }
+        return values;
+    }
+
+    private static StartRefused differs(String data, String key, String stored, String own) {
+        String consequence = switch (key) {
+            case SHARDS -> "Reminders, unsent messages and remembered entities are found by their shard";
+            case CLUSTER_NAME -> "Under another name the cluster starts without them";
+            default -> "Consumers miss the events that are stored while it is null";
+        };
+        String condition = key.equals(SHARDS) ? "If there are none of these" : "To accept that";
+        return new StartRefused(data + " were stored with " + key + " = " + stored + ", but this node has " + own + ". "
+                + consequence + ". Set " + key + " to " + stored + ". " + condition + ", add \"" + key + "\" to "
+                + CHANGED_SETTINGS + " instead");
+    }
+
+    /** Where the record does not vouch for the number of shards, the data has to. */
+    private void requireShardsFitData(Contract contract, SettingsRecord record) {
+        ShardEvidence evidence = new ShardEvidence();
+        for (String type : types.keySet()) {
+            Optional<String> stored = record.get(type, SHARDS);
+            if (stored.equals(Optional.of(Integer.toString(shards)))) {
+                continue;
+            }
+            // A new store cannot be told from one that is older than contracts, and must not pay for a full search.
+            boolean isProbablyNew =
+                    contract.types().isEmpty() || record.get(type, HOSTED_BY).isPresent();
+            int depth = stored.map(Integer::parseInt)
+                    .orElse(isProbablyNew ? Math.max(shards, DEFAULT_SHARDS) : ShardEvidence.MAX_SHARDS);
+            if (contract.types().containsKey(type) && (stored.isPresent() || !isProbablyNew)) {
+                evidence.collect(
+                        scanner, depth, shard -> scanner.schedule(type, shard).keySet());
+            }
+            if (remembered.contains(type)) {
+                evidence.collect(scanner, depth, shard -> scanner.remembered(type, shard));
+            }
+        }
+        if (evidence.fits(shards)) {
+            return;
+        }
+        List<Integer> candidates = evidence.candidates();
+        if (candidates.isEmpty()) {
+            LOG.warn(
+                    "This store has been used with several values of {}. The reminders and unsent messages that were stored with"
+                            + " another value than {} resume only when their entity gets a request",
+                    SHARDS,
+                    shards);
+            return;
+        }
+        String stored = candidates.size() == 1
+                ? candidates.get(0).toString()
+                : "one of " + candidates.subList(0, Math.min(candidates.size(), MAX_LISTED_CANDIDATES))
+                        + (candidates.size() > MAX_LISTED_CANDIDATES ? " or a higher number" : "");
+        throw new StartRefused("the reminders, unsent messages or remembered entities in the store were stored with "
+                + SHARDS + " = " + stored + ", but this node has " + shards + " and would not find them. Set " + SHARDS
+                + " to the number that the cluster had before");
+    }
+
+    private SettingsRecord withOwnTypes(SettingsRecord record) {
+        SettingsRecord next = record;
+        for (String type : types.keySet()) {
+            next = next.with(type, HOSTED_BY, clusterName);
+        }
+        return next;
+    }
+
+    private SettingsRecord withOwnSettings(SettingsRecord record) {
+        SettingsRecord next = hasDurableKeys() ? record.with(DURABLE_KEYS, CLUSTER_NAME, clusterName) : record;
+        String limit = Integer.toString(Protocols.of(system).limit().bytes());
+        for (TypeProtocol type : types.values()) {
+            next = next.with(type.name(), LARGEST_MESSAGE, limit);
+            for (Map.Entry<String, String> setting : fixedSettings(type).entrySet()) {
+                next = next.with(type.name(), setting.getKey(), setting.getValue());
+            }
+        }
+        return next;
+    }
+
+    private boolean isChanged(String key) {
+        return config.getStringList(CHANGED_SETTINGS).contains(key);
+    }
+
+    private boolean hasDurableKeys() {
+        return !config.getStringList("muster.durable-keys").isEmpty();
+    }
+
+    private boolean hasDurableLog(String cluster) {
+        return scanner.hasEvents(durableLogIds.apply(cluster));
+    }
+
+    /** Whether members of another release may have stored, since the first check, what this one cannot read. */
+    private boolean isFirstOfItsRelease() {
+        Member self = Cluster.get(system).selfMember();
+        List<Member> others = otherMembers();
+        return others.stream().anyMatch(member -> ReleaseRoles.differ(member.getRoles(), protocolHash))
+                && others.stream()
+                        .noneMatch(member ->
+                                ReleaseRoles.protocolHash(member.getRoles()).equals(protocolHash)
+                                        && member.isOlderThan(self));
+    }
+
+    private boolean isHostedByMember(String type) {
+        return otherMembers().stream().anyMatch(member -> TypeRoles.isHost(member.getRoles(), type));
+    }
+
+    private List<Member> otherMembers() {
+        Cluster cluster = Cluster.get(system);
+        List<Member> members = new ArrayList<>();
+        cluster.state().getMembers().forEach(members::add);
+        members.removeIf(member -> member.uniqueAddress().equals(cluster.selfUniqueAddress()));
+        return members;
+    }
+}
