@@ -69,12 +69,10 @@ final class WorkflowAttempt {
         Result result = cause == null ? Result.success(value) : isRefused ? Result.refusal(reason) : null;
         Consumer<Supplier<Object>> open = pipe.getAndSet(null);
         if (open != null) {
-            open.accept(() -> {
-                if (result != null) {
-                    results.get().add(key, result);
-                }
-                return new Returned<>(at.turn(), at.failures(), reason, isRefused);
-            });
+            if (result != null) {
+                results.get().add(key, result);
+            }
+            open.accept(() -> new Returned<>(at.turn(), at.failures(), reason, isRefused));
         } else if (result != null && results.get().addLate(key, result)) {
             onLateResult.run();
         }

@@ -64,9 +64,6 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     /** How long a workflow whose step is missing stays listed after it was last active. */
     private static final Duration MISSING_STEP_LISTING = Duration.ofHours(2);
 
-    /** After this many writes of a result have not committed, the workflow stores that it is stuck instead. */
-    private static final int MAX_UNCONFIRMED_WRITES = 3;
-
     private final Workflow<W, P> workflow;
     private final Map<String, WorkflowStep<P, ?>> steps;
     private final Waiting<WorkflowStatus> watchers = new Waiting<>();
@@ -157,13 +154,22 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             code().requireStorable(started);
             return goOn(started, plan, saga -> saga.start(millis())).thenReply(this::statusOf);
         }
-        return before.equals(plan) || encoded(before).equals(encoded(plan)) // arrays are equal then, too
+        return isSamePlan(before, plan)
                 ? workflow.reply(status())
                 : workflow.reject(self() + " was started with another plan");
     }
 
-    private Encoded encoded(P plan) {
-        return Persisted.addressee(workflow.self()).encoded(new Start<W, P>(plan));
+    private boolean isSamePlan(P stored, P plan) {
+        try {
+            return stored.equals(plan)
+                    || encoded(new Start<W, P>(stored)).equals(encoded(new Start<W, P>(plan))); // for arrays
+        } catch (UnserializableMessage unstorable) {
+            return false;
+        }
+    }
+
+    private Encoded encoded(Request<?, ?> request) {
+        return Persisted.addressee(workflow.self()).encoded(request);
     }
 
     /** Handles the signal of a {@code waitFor} step, which may be the current step or a later one. */
@@ -191,6 +197,11 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
                         .thenDone();
             }
             input = saga -> saga.blocked(failure);
+        }
+        try {
+            encoded(signal);
+        } catch (UnserializableMessage unstorable) { // a sender on this node has not had to encode it
+            return workflow.reject(self() + " cannot store the signal for [" + name + "]: " + unstorable.getMessage());
         }
         Persisted<Run<P>> write = goOn(run(), plan(), input);
         signals().store(write, name, signal, millis() - at.sinceMillis());
@@ -307,11 +318,10 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             return write;
         }
         afterCommit(result::confirmWrite);
-        if (at.phase() == Phase.RUNNING && result.beginWrite() >= MAX_UNCONFIRMED_WRITES) {
-            String reason = "the result of [" + at.step() + "] has not been written in several attempts; either the"
-                    + " store fails the write, or another release that is still running cannot read the new plan";
-            return goOn(run(), plan(), saga -> saga.unkept(reason, true));
+        if (at.phase() == Phase.RUNNING && result.isUnwritable()) {
+            return goOn(run(), plan(), saga -> saga.unkept(unwritable(at), true));
         }
+        result.beginWrite();
         Kept<P> kept = keep(result.value());
         String failure = kept.failure();
         if (failure == null) {
@@ -351,17 +361,23 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         if (Integer.parseInt(turn) != at.turn()) {
             return workflow::done;
         }
+        Result result = results().add(keyOf(run()), Result.success(reply));
         Kept<P> kept = keep(reply);
-        String failure = kept.failure();
+        String failure = at.phase() == Phase.RUNNING && result.isUnwritable() ? unwritable(at) : kept.failure();
         if (failure == null) {
+            result.beginWrite();
             return () -> goOn(run(), kept.plan(), saga -> saga.worked(at.turn(), millis()))
                     .thenDone();
         }
-        results().add(keyOf(run()), Result.success(reply));
         if (!at.hasUnkeptResult()) {
             retrySoon();
         }
         throw new NotYet(failure);
+    }
+
+    private static String unwritable(Progress at) {
+        return "the result of [" + at.step() + "] has not been written in several attempts; either the store fails"
+                + " the write, or another release that is still running cannot read the new plan";
     }
 
     @Override

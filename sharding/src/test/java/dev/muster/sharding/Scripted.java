@@ -53,7 +53,7 @@ final class Scripted extends Workflow<Scripted, Scripted.Plan> {
         int passivations;
 
         Harness(Consumer<Scripted> steps) {
-            kit = EntityKit.of(() -> new Scripted(steps, () -> passivations++), "w");
+            kit = EntityKit.of(() -> new Scripted(steps, id -> passivations++), "w");
             kit.ask(start(new Plan("")));
         }
 
@@ -76,9 +76,9 @@ final class Scripted extends Workflow<Scripted, Scripted.Plan> {
         }
     }
 
-    private final Runnable onPassivate;
+    private final Consumer<String> onPassivate;
 
-    Scripted(Consumer<Scripted> steps, Runnable onPassivate) {
+    Scripted(Consumer<Scripted> steps, Consumer<String> onPassivate) {
         this.onPassivate = onPassivate;
         steps.accept(this);
         if (!behavior().handled().contains(Note.class)) {
@@ -97,7 +97,7 @@ final class Scripted extends Workflow<Scripted, Scripted.Plan> {
 
     @Override
     protected void onPassivate() {
-        onPassivate.run();
+        onPassivate.accept(id());
     }
 
     /** Throws anything without declaring it, as Kotlin code can. */

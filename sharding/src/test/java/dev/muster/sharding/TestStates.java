@@ -24,6 +24,9 @@ public final class TestStates implements DurableStateStoreProvider, DurableState
     static final AtomicBoolean FENCED = new AtomicBoolean();
     static final AtomicBoolean UNREADABLE = new AtomicBoolean();
 
+    /** The store fails the write of every state that contains this text. */
+    static final String UNWRITABLE = "the store fails this write";
+
     /** The store reports a write only once this is complete. */
     static final AtomicReference<CompletableFuture<Void>> GATE =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
@@ -67,6 +70,9 @@ public final class TestStates implements DurableStateStoreProvider, DurableState
     private CompletionStage<Done> put(String persistenceId, Row row) {
         if (FENCED.get()) {
             return CompletableFuture.failedFuture(new IllegalStateException("another node has taken over"));
+        }
+        if (row.latin1().contains(UNWRITABLE)) {
+            return CompletableFuture.failedFuture(new IllegalStateException("the value is too large"));
         }
         Row before = rows.get(persistenceId);
         if (row.revision() != (before == null ? 0 : before.revision()) + 1) {

@@ -1,13 +1,18 @@
 package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
@@ -15,11 +20,15 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Workflows on a real node, where entities leave memory all the time. */
 class WorkflowOnNodeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Purchase.World WORLD = new Purchase.World();
+
+    private static final Set<String> PASSIVATED = ConcurrentHashMap.newKeySet();
 
     private static ActorTestKit node;
     private static Sharding sharding;
@@ -61,6 +70,23 @@ class WorkflowOnNodeTest {
         }
     }
 
+    /** Produces a plan that the store does not accept, from the result of a call or from a reply. */
+    private static final class Archiving extends Workflow<Archiving, Archiving.Plan> {
+        static final AtomicInteger CALLS = new AtomicInteger();
+
+        record Plan(String text) {}
+
+        Archiving() {
+            step(
+                            "fetch",
+                            plan -> plan.text().equals("ask")
+                                    ? ask(Purse.class, "archive", new Purse.Deposit(1))
+                                    : call(key -> CompletableFuture.completedFuture((long) CALLS.incrementAndGet())))
+                    .keep((plan, result) -> new Plan(TestStates.UNWRITABLE))
+                    .retry(10, Duration.ofHours(1));
+        }
+    }
+
     @BeforeAll
     static void start(@TempDir Path snapshots) {
         node = TestNode.start(snapshots, Map.of());
@@ -73,8 +99,17 @@ class WorkflowOnNodeTest {
                         EntityType.of(Mailer.class, Mailer::new),
                         EntityType.of(Greeting.class, Greeting::new),
                         EntityType.of(Saving.class, Saving::new),
+                        new EntityType<>(Archiving.class, Archiving::new, brief),
+                        new EntityType<>(
+                                Scripted.class, () -> new Scripted(WorkflowOnNodeTest::quote, PASSIVATED::add), brief),
                         new EntityType<>(Purse.class, Purse::new, brief)),
                 ShardingSettings.defaults().withShards(4));
+    }
+
+    private static void quote(Scripted workflow) {
+        workflow.step("rest", plan -> workflow.pause(Duration.ofDays(1)));
+        workflow.idle("quote").keep((plan, none) -> new Scripted.Plan("1000"));
+        workflow.waitFor("note", Scripted.Note.class).keep((plan, note) -> plan.plus(note.text()));
     }
 
     @AfterAll
@@ -178,5 +213,50 @@ class WorkflowOnNodeTest {
                 .until(() -> saving.await(Saving.status()).phase() == Phase.STUCK);
         assertThat(saving.await(Saving.status()).reason()).contains("a bug");
         assertThat(sharding.stuck(Saving.class)).containsOnlyKeys("s");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"call", "ask"})
+    void a_result_that_the_store_keeps_failing_is_listed_and_can_be_skipped(String kind) {
+        EntityRef<Archiving> archiving = sharding.entity(Archiving.class, kind);
+        int callsBefore = Archiving.CALLS.get();
+
+        archiving.await(Archiving.start(new Archiving.Plan(kind)));
+
+        Awaitility.await().atMost(LONG).ignoreException(EntityFailed.class).until(() -> {
+            archiving.await(Archiving.status()); // activates it again after each failed write
+            return sharding.stuck(Archiving.class).containsKey(kind);
+        });
+        assertThat(sharding.stuck(Archiving.class).get(kind).reason()).contains("has not been written");
+        assertThat(archiving.once("skip").await(Archiving.skip("fetch")).phase())
+                .isEqualTo(Phase.DONE);
+        assertThat(sharding.stuck(Archiving.class)).doesNotContainKey(kind);
+        assertThat(Archiving.CALLS.get() - callsBefore).isEqualTo(kind.equals("call") ? 1 : 0);
+    }
+
+    @Test
+    void requests_that_cannot_be_stored_are_rejected_without_failing_the_workflow() {
+        EntityRef<Scripted> quote = sharding.entity(Scripted.class, "malformed");
+        quote.await(Scripted.start(new Scripted.Plan("")));
+
+        assertThatThrownBy(() -> quote.await(new Scripted.Note("\uD83D")))
+                .isInstanceOf(RequestRejected.class)
+                .hasMessageContaining("cannot store the signal for [note]");
+        assertThatThrownBy(() -> quote.await(Scripted.start(new Scripted.Plan("\uD83D"))))
+                .isInstanceOf(RequestRejected.class)
+                .hasMessageContaining("another plan");
+    }
+
+    @Test
+    void an_early_signal_is_read_back_from_the_store_at_its_step() {
+        EntityRef<Scripted> quote = sharding.entity(Scripted.class, "early");
+        quote.await(Scripted.start(new Scripted.Plan("")));
+        quote.await(new Scripted.Note(" less 300"));
+        PASSIVATED.remove("early");
+        quote.await(Scripted.status());
+        Awaitility.await().atMost(LONG).until(() -> PASSIVATED.contains("early"));
+
+        assertThat(quote.await(Scripted.skip("rest")).phase()).isEqualTo(Phase.DONE);
+        assertThat(quote.await(new Scripted.GetText())).isEqualTo("1000 less 300");
     }
 }

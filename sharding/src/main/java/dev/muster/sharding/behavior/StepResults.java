@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StepResults {
     static final int MAX_ENTRIES = 10_000;
+    private static final int MAX_UNCONFIRMED_WRITES = 3;
 
     private final Map<String, Supplier<@Nullable Result>> entries = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -47,9 +48,13 @@ public final class StepResults {
             return refusal;
         }
 
-        /** Counts an attempt to store the result, and returns how many before it did not commit. */
-        public int beginWrite() {
-            return unconfirmedWrites++;
+        /** Returns whether several writes of the result in a row have not committed. */
+        public boolean isUnwritable() {
+            return unconfirmedWrites >= MAX_UNCONFIRMED_WRITES;
+        }
+
+        public void beginWrite() {
+            unconfirmedWrites++;
         }
 
         public void confirmWrite() {
@@ -57,11 +62,14 @@ public final class StepResults {
         }
     }
 
-    /** Adds a result unless the step has one. */
-    public synchronized void add(String key, Result result) {
-        if (get(key) == null) {
-            put(key, result);
+    /** Adds a result unless the step has one, and returns the one that counts. */
+    public synchronized Result add(String key, Result result) {
+        Result first = get(key);
+        if (first != null) {
+            return first;
         }
+        put(key, result);
+        return result;
     }
 
     /** Registers interest in the result of an attempt that has timed out. */
