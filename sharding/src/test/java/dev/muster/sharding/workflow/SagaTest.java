@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tries all orders in which things can happen to a workflow of three steps: messages and calls that work, are refused or fail, calls that have worked
- * though nobody hears of it, deadlines, people who want it undone, and answers that come late. After each input it starts again from what is stored.
+ * though nobody hears of it, deadlines, people who want it undone, answers that come late, results that cannot be kept, and functions that refuse on a later attempt. After each input it starts again from what is stored.
  */
 class SagaTest {
     private static final int MOST_FAILURES = 3;
@@ -73,11 +73,19 @@ class SagaTest {
         }
         if (at.awaited() == Awaited.RETRY) {
             next.add(now.after(saga -> saga.due(turn, 0)));
+            next.add(now.after(saga -> {
+                saga.due(turn, 0);
+                saga.declined("the function has changed its mind", 0);
+            }));
             return next;
         }
         boolean isUndoing = at.phase() == Phase.UNDOING;
         Moment changed = isUndoing ? now.without(at.step()) : now.with(at.step());
         next.add(changed.after(saga -> saga.worked(turn, 0)));
+        if (!isUndoing) {
+            next.add(changed.after(saga -> saga.unkept("keep has thrown", true)));
+            next.add(changed.after(saga -> saga.unkept("the plan is too large", false)));
+        }
         boolean hasWorked = now.equals(changed);
         if (!hasWorked) {
             next.add(now.after(saga -> saga.refused(turn, "no", 0)));
