@@ -101,7 +101,7 @@ final class Scripted extends Workflow<Scripted, Scripted.Plan> {
     }
 
     /** Throws anything without declaring it, as Kotlin code can. */
-    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // it never returns
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals", "DoNotCallSuggester"}) // it never returns
     static <R, T extends Throwable> R raise(Throwable thrown) throws T {
         throw (T) thrown;
     }
