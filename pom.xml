@@ -26,6 +26,7 @@
 
   <modules>
     <module>runtime/bom</module>
+    <module>build-support</module>
     <module>faults</module>
     <module>harness</module>
     <module>membership</module>
@@ -99,12 +100,13 @@
 
     <!-- Empty, so that a run without coverage still resolves the late property. -->
     <argLine/>
-    <!-- A test that fails runs once more. If it passes then, the build says at its end that it is flaky. -->
+    <!-- A failed test is rerun once and reported as flaky if it then passes. RerunPolicy exempts deterministic tests. -->
     <failsafe.rerunFailingTestsCount>1</failsafe.rerunFailingTestsCount>
     <surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount>
     <skipTests>false</skipTests>
-    <!-- Which tests run, by tag: all but the long ones, or only those with the profile chaos. -->
-    <muster.test.excluded>chaos</muster.test.excluded>
+    <muster.api.update>false</muster.api.update>
+    <!-- Which tests run, by tag. The profiles slow and chaos run the excluded ones. -->
+    <muster.test.excluded>slow,chaos</muster.test.excluded>
     <muster.test.groups/>
     <!-- What javac may complain about, beside Error Prone: everything but what generated or foreign code causes. -->
     <muster.lint>-Xlint:all,-processing,-serial,-classfile</muster.lint>
@@ -459,6 +461,10 @@
             <argLine>@{argLine} ${muster.test.jvm} ${muster.test.native}</argLine>
             <excludedGroups>${muster.test.excluded}</excludedGroups>
             <groups>${muster.test.groups}</groups>
+            <systemPropertyVariables>
+              <!-- A test that a host stall disturbed uses up its one rerun; a second stall fails the build. -->
+              <cluster.on-stall>fail</cluster.on-stall>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -537,6 +543,7 @@
             <groups>${muster.test.groups}</groups>
             <systemPropertyVariables>
               <jazzer.hooks>${jazzer.hooks}</jazzer.hooks>
+              <muster.api.update>${muster.api.update}</muster.api.update>
               <!-- Pekko's test kits give up after 3 s, and 10 s for the end of a system: too soon for a busy machine. -->
               <pekko.actor.testkit.typed.single-expect-default>1m</pekko.actor.testkit.typed.single-expect-default>
               <pekko.actor.testkit.typed.system-shutdown-default>2m</pekko.actor.testkit.typed.system-shutdown-default>
@@ -614,10 +621,42 @@
 
   <profiles>
     <profile>
+      <id>has-tests</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/test/java</exists>
+        </file>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.muster</groupId>
+          <artifactId>muster-build-support</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>slow</id>
+      <properties>
+        <muster.test.excluded>chaos</muster.test.excluded>
+        <muster.test.groups>slow</muster.test.groups>
+      </properties>
+    </profile>
+    <profile>
       <id>chaos</id>
       <properties>
         <muster.test.excluded/>
         <muster.test.groups>chaos</muster.test.groups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Runs only ApiTest, and lets it add new public signatures to the api.txt files. -->
+      <id>update-api</id>
+      <properties>
+        <muster.api.update>true</muster.api.update>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <test>ApiTest</test>
       </properties>
     </profile>
     <profile>
@@ -791,6 +830,7 @@
               <deploymentName>Muster ${revision}</deploymentName>
               <excludeArtifacts>
                 <artifact>muster-benchmarks</artifact>
+                <artifact>muster-build-support</artifact>
                 <artifact>muster-cassandra-server</artifact>
                 <artifact>muster-deploy</artifact>
                 <artifact>muster-parent</artifact>

@@ -13,6 +13,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A program goes on working with later releases: what it may use stands in the {@code api.txt} of each module, and nothing there goes or changes. */
 class ApiTest {
+    private static final String UPDATE_PROPERTY = "muster.api.update";
+    private static final String UPDATE_COMMAND = "./mvnw -B test -Pupdate-api -pl multi-jvm-tests -am";
+
     private static final SortedSet<String> API = PublicApi.of(List.of(
             "dev.muster.membership",
             "dev.muster.sharding",
@@ -78,13 +81,13 @@ class ApiTest {
                 .toList();
 
         assertThat(present).as("programs rely on each line of %s", file).containsAll(promised);
-        if (!present.equals(promised)) {
+        if (Boolean.getBoolean(UPDATE_PROPERTY)) {
             Files.write(file, present);
         }
-        assertThat(promised)
+        assertThat(Files.readAllLines(file))
                 .as(
-                        "%s has just got new lines: whatever stands there can never change, so look at them and commit it",
-                        file)
+                        "%s lacks new public signatures. If they are meant for users, add them with: %s",
+                        file, UPDATE_COMMAND)
                 .containsAll(present);
     }
 

@@ -1,0 +1,49 @@
+package dev.muster.build;
+
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.UniqueId;
+import org.junit.platform.launcher.PostDiscoveryFilter;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+
+/**
+ * Prevents Maven from rerunning a deterministic test, where a second attempt could only hide a bug.
+ *
+ * <p>Surefire has one rerun setting for all tests of a module. It reruns failed tests by discovering them again in the
+ * same JVM. This class records each deterministic test class that has a failure and excludes it from later discoveries,
+ * so the first result stands. {@link TimingDependence} decides which classes are deterministic.
+ */
+public final class RerunPolicy implements TestExecutionListener, PostDiscoveryFilter {
+    /** Static because JUnit creates one instance as the listener and another as the filter. */
+    private static final Set<String> FAILED_DETERMINISTIC_CLASSES = ConcurrentHashMap.newKeySet();
+
+    /** Called by JUnit's service loader. */
+    public RerunPolicy() {}
+
+    @Override
+    public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+            testClassName(test.getUniqueIdObject())
+                    .filter(name -> !TimingDependence.isTimingDependent(name))
+                    .ifPresent(FAILED_DETERMINISTIC_CLASSES::add);
+        }
+    }
+
+    @Override
+    public FilterResult apply(TestDescriptor test) {
+        boolean hasFailed = testClassName(test.getUniqueId())
+                .filter(FAILED_DETERMINISTIC_CLASSES::contains)
+                .isPresent();
+        return hasFailed ? FilterResult.excluded("a deterministic test is not rerun") : FilterResult.included(null);
+    }
+
+    /** The segment after the engine's names the class, also for nested, parameterized and dynamic tests. */
+    private static Optional<String> testClassName(UniqueId id) {
+        return id.getSegments().stream().skip(1).findFirst().map(UniqueId.Segment::getValue);
+    }
+}
