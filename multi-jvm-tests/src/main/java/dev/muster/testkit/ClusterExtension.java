@@ -36,7 +36,7 @@ final class ClusterExtension
         if (Arrays.asList(context.getRequiredTestMethod().getParameterTypes()).contains(Cluster.class)) {
             TestRun run = run(context);
             try {
-                StallGuard.guard(run::cluster, run::disturbance);
+                StallGuard.guard(run::cluster, run::disturbance, run.spec().onStall());
             } catch (Exception | Error failure) {
                 throw failure;
             } catch (Throwable other) {
@@ -112,7 +112,8 @@ final class ClusterExtension
     }
 
     private static void guard(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
-        StallGuard.guard(invocation, () -> run(context).disturbance());
+        TestRun run = run(context);
+        StallGuard.guard(invocation, run::disturbance, run.spec().onStall());
     }
 
     private static void guardTest(Invocation<Void> invocation, ExtensionContext context) throws Throwable {

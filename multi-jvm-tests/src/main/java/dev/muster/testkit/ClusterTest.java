@@ -38,7 +38,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * {@code filter} asks for one.
  *
  * <p>If this machine, or one of the JVMs, stood still for {@code -Dcluster.stall-bound=} (2 s unless said) without being
- * told to, the test is aborted: whether it passed or failed says nothing.
+ * told to, the test is aborted: whether it passed or failed says nothing. With {@code -Dcluster.on-stall=fail} it fails
+ * instead, so that a build cannot pass without having completed it.
  */
 @Documented
 @Inherited

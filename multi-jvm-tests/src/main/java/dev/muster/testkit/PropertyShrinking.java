@@ -69,7 +69,7 @@ final class PropertyShrinking {
 
     private Optional<Throwable> failure(TestRun attempt) {
         try {
-            StallGuard.guard(() -> invoke(attempt), attempt::disturbance);
+            StallGuard.guard(() -> invoke(attempt), attempt::disturbance, StallGuard.Policy.ABORT);
             return Optional.empty();
         } catch (TestAbortedException | StartException saysNothing) {
             return Optional.empty();

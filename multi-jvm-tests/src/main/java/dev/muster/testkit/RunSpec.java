@@ -30,17 +30,20 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * @param plan what a {@link ClusterProperty} has drawn or was given; null for other tests
  * @param rerun the class and the method, to run it again
  * @param stallBound the stall of the machine from which on the run says nothing
+ * @param onStall what becomes of a run that had such a stall
  */
 record RunSpec(
         ClusterSettings settings,
         List<NetworkMode> modes,
         @Nullable FaultPlan plan,
         Rerun rerun,
-        Duration stallBound) {
+        Duration stallBound,
+        StallGuard.Policy onStall) {
     static final String SEED = "cluster.seed";
     static final String PLAN = "cluster.plan";
     private static final String NETWORK = "cluster.network";
     private static final String STALL_BOUND = "cluster.stall-bound";
+    private static final String ON_STALL = "cluster.on-stall";
     private static final int MOST_DRAWS = 1_000;
     /** How JUnit numbers the runs of a repeated or parameterized method or class. */
     private static final Pattern RUNS = Pattern.compile("invocation:#(\\d+)]");
@@ -69,12 +72,13 @@ record RunSpec(
         Rerun rerun = new Rerun(type.getName(), method.getName());
         Duration bound =
                 DurationText.parse(STALL_BOUND, option(context, STALL_BOUND).orElse("2s"));
-        return new RunSpec(settings, modes, plan, rerun, bound);
+        StallGuard.Policy onStall = onStall(option(context, ON_STALL).orElse("abort"));
+        return new RunSpec(settings, modes, plan, rerun, bound, onStall);
     }
 
     /** The same with another plan and another folder. */
     RunSpec attempt(int number, FaultPlan other) {
-        return new RunSpec(settings.another("-try" + number), modes, other, rerun, stallBound);
+        return new RunSpec(settings.another("-try" + number), modes, other, rerun, stallBound, onStall);
     }
 
     /** What the user asks for under that name: a system property, or a configuration parameter of JUnit. */
@@ -88,6 +92,14 @@ record RunSpec(
                 .or(() -> AnnotationSupport.findAnnotation(
                         context.getRequiredTestClass(), ClusterTest.class, context.getEnclosingTestClasses()))
                 .orElseThrow(() -> new IllegalStateException(context.getRequiredTestClass() + " lacks @ClusterTest"));
+    }
+
+    static StallGuard.Policy onStall(String text) {
+        return switch (text.strip()) {
+            case "abort" -> StallGuard.Policy.ABORT;
+            case "fail" -> StallGuard.Policy.FAIL;
+            default -> throw new IllegalArgumentException(ON_STALL + " must be abort or fail, was '" + text + "'");
+        };
     }
 
     private static long seed(String text) {

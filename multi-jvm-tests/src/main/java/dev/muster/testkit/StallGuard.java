@@ -4,47 +4,54 @@ import dev.muster.testkit.stall.Stall;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.InvocationInterceptor.Invocation;
 import org.opentest4j.TestAbortedException;
 
-/**
- * Takes the word from a run on a machine that stood still: its failure may be the machine's, and its success may be luck.
- */
+/** Discards the result of a run during which the host stalled: a failure may be the host's, and a success may be luck. */
 final class StallGuard {
+    /** How a disturbed run is reported to JUnit. */
+    enum Policy {
+        /** The test counts as skipped. */
+        ABORT,
+        /** The test fails, so the build's rerun limit also limits how often it may be disturbed. */
+        FAIL
+    }
+
     private StallGuard() {}
 
     /**
-     * Does the work.
-     *
-     * @param disturbance the stall that makes the run say nothing, looked for when the work is over
-     * @throws TestAbortedException if there is one, whatever the work did
+     * Runs {@code work} and then checks for a stall. If there was one, throws what {@code policy} demands, whatever the
+     * outcome of the work. Work that aborted itself, for example because the host lacks a capability, stays aborted.
      */
-    static <T> T guard(Invocation<T> work, Supplier<Optional<Stall>> disturbance) throws Throwable {
+    static <T> T guard(Invocation<T> work, Supplier<Optional<Stall>> disturbance, Policy policy) throws Throwable {
         T result;
         try {
             result = work.proceed();
+        } catch (TestAbortedException aborted) {
+            throw aborted;
         } catch (Throwable failure) {
             throw disturbance
                     .get()
-                    .<Throwable>map(stall -> aborted(stall, failure))
+                    .map(stall -> disturbed(stall, failure, policy))
                     .orElse(failure);
         }
         Optional<Stall> stall = disturbance.get();
         if (stall.isPresent()) {
-            throw new TestAbortedException(sentence(stall.orElseThrow()) + ", so that its success says nothing");
+            throw disturbed(stall.orElseThrow(), null, policy);
         }
         return result;
     }
 
-    private static TestAbortedException aborted(Stall stall, Throwable failure) {
-        return failure instanceof TestAbortedException aborted
-                ? aborted
-                : new TestAbortedException(
-                        sentence(stall) + ", so that this failure says nothing: " + failure.getMessage(), failure);
-    }
-
-    private static String sentence(Stall stall) {
-        double seconds = stall.length().toMillis() / 1e3;
-        return String.format(Locale.ROOT, "host stalled %.1f s (%s)", seconds, stall.source());
+    private static Throwable disturbed(Stall stall, @Nullable Throwable failure, Policy policy) {
+        String message = String.format(
+                Locale.ROOT,
+                "host stalled %.1f s (%s), so that %s",
+                stall.length().toMillis() / 1e3,
+                stall.source(),
+                failure == null ? "its success says nothing" : "this failure says nothing: " + failure.getMessage());
+        return policy == Policy.FAIL
+                ? new AssertionError(message, failure)
+                : new TestAbortedException(message, failure);
     }
 }

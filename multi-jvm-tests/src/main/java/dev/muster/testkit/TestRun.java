@@ -134,9 +134,9 @@ final class TestRun {
         }
     }
 
-    /** Whether it has failed, and not only been aborted. */
+    /** Whether the test itself has failed, as opposed to being aborted or disturbed by a stall. */
     boolean hasFailed() {
-        return failure != null && !(failure instanceof TestAbortedException);
+        return failure != null && !(failure instanceof TestAbortedException) && stall == null;
     }
 
     /** The stall of this machine that makes the run say nothing, if there was one. */

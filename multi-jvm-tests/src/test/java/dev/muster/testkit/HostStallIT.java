@@ -39,8 +39,9 @@ class HostStallIT {
 
     @Test
     void a_run_whose_nodes_were_stopped_is_aborted_whether_it_passed_or_failed() {
-        Map<String, TestExecutionResult> results =
-                LaunchedTests.of(OnStalledHost.class, Map.of()).results();
+        Map<String, TestExecutionResult> results = LaunchedTests.of(
+                        OnStalledHost.class, Map.of("cluster.on-stall", "abort"))
+                .results();
 
         assertThat(results).containsOnlyKeys("passes(Cluster)", "fails(Cluster)");
         assertThat(results.values()).allSatisfy(result -> {
@@ -51,6 +52,19 @@ class HostStallIT {
         });
         assertThat(results.get("fails(Cluster)").getThrowable().orElseThrow())
                 .hasMessageContaining("the nodes saw each other unreachable");
+    }
+
+    @Test
+    void a_run_whose_nodes_were_stopped_fails_under_the_fail_policy() {
+        Map<String, TestExecutionResult> results = LaunchedTests.of(
+                        OnStalledHost.class, Map.of("cluster.on-stall", "fail"))
+                .results();
+
+        assertThat(results).containsOnlyKeys("passes(Cluster)", "fails(Cluster)");
+        assertThat(results.values()).allSatisfy(result -> {
+            assertThat(result.getStatus()).isEqualTo(Status.FAILED);
+            assertThat(result.getThrowable().orElseThrow()).hasMessageStartingWith("host stalled");
+        });
     }
 
     /** As somebody outside would: the kit is not told. */

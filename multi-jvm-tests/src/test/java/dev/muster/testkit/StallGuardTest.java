@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.testkit.StallGuard.Policy;
 import dev.muster.testkit.stall.Stall;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,14 +15,15 @@ class StallGuardTest {
     void on_a_quiet_machine_work_passes_and_fails_as_it_does() throws Throwable {
         AssertionError failure = new AssertionError("no");
 
-        assertThat(StallGuard.guard(() -> "done", Optional::empty)).isEqualTo("done");
-        assertThatThrownBy(() -> StallGuard.guard(() -> fail(failure), Optional::empty))
+        assertThat(StallGuard.guard(() -> "done", Optional::empty, Policy.ABORT))
+                .isEqualTo("done");
+        assertThatThrownBy(() -> StallGuard.guard(() -> fail(failure), Optional::empty, Policy.ABORT))
                 .isSameAs(failure);
     }
 
     @Test
     void success_on_a_stalled_machine_is_aborted() {
-        assertThatThrownBy(() -> StallGuard.guard(() -> "done", StallGuardTest::stall))
+        assertThatThrownBy(() -> StallGuard.guard(() -> "done", StallGuardTest::stall, Policy.ABORT))
                 .isInstanceOf(TestAbortedException.class)
                 .hasMessage("host stalled 3.1 s (n2 (pid 4711)), so that its success says nothing");
     }
@@ -30,10 +32,34 @@ class StallGuardTest {
     void a_failure_on_a_stalled_machine_is_aborted_and_kept_as_the_cause() {
         AssertionError failure = new AssertionError("not within 1 s");
 
-        assertThatThrownBy(() -> StallGuard.guard(() -> fail(failure), StallGuardTest::stall))
+        assertThatThrownBy(() -> StallGuard.guard(() -> fail(failure), StallGuardTest::stall, Policy.ABORT))
                 .isInstanceOf(TestAbortedException.class)
                 .hasMessage("host stalled 3.1 s (n2 (pid 4711)), so that this failure says nothing: not within 1 s")
                 .hasCause(failure);
+    }
+
+    @Test
+    void the_fail_policy_keeps_a_failure_during_a_stall_a_failure() {
+        AssertionError failure = new AssertionError("not within 1 s");
+
+        assertThatThrownBy(() -> StallGuard.guard(() -> fail(failure), StallGuardTest::stall, Policy.FAIL))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageStartingWith("host stalled 3.1 s")
+                .hasCause(failure);
+    }
+
+    @Test
+    void the_fail_policy_does_not_accept_a_success_during_a_stall() {
+        assertThatThrownBy(() -> StallGuard.guard(() -> "done", StallGuardTest::stall, Policy.FAIL))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageStartingWith("host stalled 3.1 s");
+    }
+
+    @Test
+    void an_unknown_policy_is_refused() {
+        assertThatThrownBy(() -> RunSpec.onStall("retry"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("cluster.on-stall must be abort or fail, was 'retry'");
     }
 
     private static Optional<Stall> stall() {

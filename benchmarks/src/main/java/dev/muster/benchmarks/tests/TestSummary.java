@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.xml.stream.XMLInputFactory;
@@ -23,12 +24,15 @@ import javax.xml.stream.XMLStreamReader;
  * Reads the reports that Maven wrote of a build's tests, and prints the slowest tests, those that passed only when they ran again, and
  * those that were skipped, with the reason. The last module of a build runs it. It needs nothing but the JDK, so {@code .ci/run} can run it
  * from its source after a build that failed.
+ *
+ * <p>With {@code --require-smoke-tests} it instead checks that no integration test was skipped, for whatever reason.
  */
 public final class TestSummary {
     private static final int SLOWEST = 10;
     private static final int MODULE_DEPTH = 3;
     private static final int REASON_LINES = 3;
     private static final String UNKNOWN = "no reason was given";
+    private static final String REQUIRE_SMOKE_TESTS = "--require-smoke-tests";
 
     private final List<Outcome> outcomes = new ArrayList<>();
 
@@ -49,24 +53,46 @@ public final class TestSummary {
     /**
      * Prints the summary.
      *
-     * @param arguments the folder of the checkout; when the build began, in ISO 8601, so that reports of earlier ones do not count
+     * @param arguments the folder of the checkout; when the build began, in ISO 8601, so that reports of earlier ones do not count;
+     *     optionally {@code --require-smoke-tests}
      * @throws IOException if a report cannot be read
      */
     public static void main(String[] arguments) throws IOException {
         Instant begin = arguments.length > 1 ? Instant.parse(arguments[1]) : Instant.EPOCH;
-        print(Path.of(arguments.length > 0 ? arguments[0] : "."), begin, System.out);
+        Path root = Path.of(arguments.length > 0 ? arguments[0] : ".");
+        if (!List.of(arguments).contains(REQUIRE_SMOKE_TESTS)) {
+            print(root, begin, System.out);
+        } else if (!checkSmokeTests(root, begin, System.out)) {
+            System.exit(1);
+        }
+    }
+
+    /** Returns whether integration tests ran and none was skipped. Otherwise prints what is missing. */
+    static boolean checkSmokeTests(Path root, Instant begin, PrintStream out) throws IOException {
+        List<Outcome> tests = read(root, begin, folder -> folder.endsWith("failsafe-reports")).outcomes;
+        Map<String, String> skipped = new TreeMap<>();
+        tests.forEach(test -> test.skipped().ifPresent(reason -> skipped.put(test.suite() + test.name(), reason)));
+        if (tests.isEmpty()) {
+            out.println("This run is not green, because no smoke test ran.");
+        }
+        print(out, "This run is not green, because these smoke tests never completed:", skipped);
+        return !tests.isEmpty() && skipped.isEmpty();
     }
 
     /** Prints what was reported below {@code root} since {@code begin}. */
     static void print(Path root, Instant begin, PrintStream out) throws IOException {
+        read(root, begin, folder -> true).print(out);
+    }
+
+    private static TestSummary read(Path root, Instant begin, Predicate<Path> isIncluded) throws IOException {
         TestSummary summary = new TestSummary();
-        for (Path folder : reportFolders(root)) {
+        for (Path folder : reportFolders(root).stream().filter(isIncluded).toList()) {
             String module = root.relativize(folder.resolve("../..").normalize()).toString();
             for (Path report : reports(folder, begin)) {
                 summary.read(module, report);
             }
         }
-        summary.print(out);
+        return summary;
     }
 
     private static List<Path> reportFolders(Path root) throws IOException {

@@ -73,6 +73,39 @@ class TestSummaryTest {
         assertThatThrownBy(this::printed).isInstanceOf(IOException.class).hasMessageStartingWith(cut.toString());
     }
 
+    @Test
+    void a_skipped_smoke_test_fails_the_check_and_is_named() throws IOException {
+        report("kit/target/failsafe-reports", "TEST-a.CIT.xml", """
+                <testcase name="ran" classname="a.CIT" time="1"/>
+                <testcase name="stalled" classname="a.CIT" time="1"><skipped message="host stalled"/></testcase>
+                """);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+        boolean isGreen =
+                TestSummary.checkSmokeTests(root, BEGIN, new PrintStream(bytes, true, StandardCharsets.UTF_8));
+
+        assertThat(isGreen).isFalse();
+        assertThat(bytes.toString(StandardCharsets.UTF_8)).contains("kit  CIT.stalled: host stalled");
+    }
+
+    @Test
+    void a_build_without_smoke_tests_fails_the_check() throws IOException {
+        report("swim/target/surefire-reports", "TEST-a.B.xml", "<testcase name='unit' classname='a.B'/>");
+
+        assertThat(TestSummary.checkSmokeTests(root, BEGIN, System.out)).isFalse();
+    }
+
+    @Test
+    void a_skipped_unit_test_does_not_fail_the_check() throws IOException {
+        report(
+                "swim/target/surefire-reports",
+                "TEST-a.B.xml",
+                "<testcase name='x' classname='a.B'><skipped/></testcase>");
+        report("kit/target/failsafe-reports", "TEST-a.CIT.xml", "<testcase name='ran' classname='a.CIT'/>");
+
+        assertThat(TestSummary.checkSmokeTests(root, BEGIN, System.out)).isTrue();
+    }
+
     private Path report(String folder, String name, String cases) throws IOException {
         Path reports = Files.createDirectories(root.resolve(folder));
         return Files.writeString(reports.resolve(name), "<testsuite name='x'>" + cases + "</testsuite>");
