@@ -23,7 +23,8 @@ class CassandraRollsIT {
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
         OnCassandra.reachedAt(BuildServer.find().address());
-        FormerMuster.unpack();
+        FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.LATEST);
     }
 
     @Test
@@ -31,7 +32,7 @@ class CassandraRollsIT {
             nodes = 3,
             entities = Ledger.class,
             setup = Remembered.class,
-            release = FormerMuster.FOLDER,
+            release = FormerMuster.OLDEST,
             jvmFlags = {
                 OnCassandra.MAKE_TABLES,
                 "-Dmuster.persistence.cassandra.keyspace=muster_rolls",
@@ -39,7 +40,23 @@ class CassandraRollsIT {
                 Downing.PATIENT
             })
     void the_present_muster_takes_over_what_the_former_one_stored_and_gives_it_back(Cluster cluster, History history) {
-        new MusterRollsIT().requireRollsBothWays(cluster, history);
+        new MusterRollsIT().requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Remembered.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = {
+                OnCassandra.MAKE_TABLES,
+                "-Dmuster.persistence.cassandra.keyspace=latest_muster_rolls",
+                Downing.LATE,
+                Downing.PATIENT
+            })
+    void the_latest_former_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        new MusterRollsIT().requireRollsBothWays(cluster, history, FormerMuster.LATEST);
     }
 
     /** As {@link Visits.Remembered}, in Cassandra. */

@@ -12,12 +12,17 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.opentest4j.TestAbortedException;
 
-/** Muster as of the commit beside which every later one has to serve, from the history of this checkout. */
+/**
+ * The commits of Muster with which every later one must stay compatible. Each constant is the folder into which
+ * {@link #unpack} extracts that commit's sources from the Git history, for {@code @ClusterTest(release = ...)}.
+ */
 final class FormerMuster {
-    /** Where {@link #unpack} puts its sources, for {@code @ClusterTest(release = ...)}. */
-    static final String FOLDER = "target/releases/" + FormerMuster.COMMIT;
+    /** Has entities and replicated data, but no stored messages yet. */
+    static final String OLDEST = "target/releases/9d59e53";
 
-    private static final String COMMIT = "9d59e53";
+    /** Also has stored messages, reminders, workflows, consumers and locks. */
+    static final String LATEST = "target/releases/fa4e619f";
+
     private static final List<String> SOURCES = List.of(
             "membership/src/main", "sharding/src/main", "crdt/src/main", "persistence/src/main", "runtime/src/main");
     private static final Pattern FILE = Pattern.compile("\\w+/src/main/(?:java|resources)/(.*[^/])");
@@ -26,27 +31,28 @@ final class FormerMuster {
     private FormerMuster() {}
 
     /** Aborts the tests, and says why, if the history is not there. */
-    static void unpack() throws IOException, InterruptedException {
-        Path folder = Path.of(FOLDER).toAbsolutePath();
+    static void unpack(String release) throws IOException, InterruptedException {
+        Path folder = Path.of(release).toAbsolutePath();
+        String commit = folder.getFileName().toString();
         Files.createDirectories(folder);
-        Path archive = folder.resolveSibling(COMMIT + ".zip");
+        Path archive = folder.resolveSibling(commit + ".zip");
         List<String> command =
-                new ArrayList<>(List.of("git", "-C", "..", "archive", "--format=zip", "--output=" + archive, COMMIT));
+                new ArrayList<>(List.of("git", "-C", "..", "archive", "--format=zip", "--output=" + archive, commit));
         command.addAll(SOURCES);
-        Process git = start(command);
+        Process git = start(command, commit);
         String said = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (git.waitFor() != 0) {
-            throw new TestAbortedException("the history of this checkout must have commit " + COMMIT
+            throw new TestAbortedException("the history of this checkout must have commit " + commit
                     + ", but a shallow clone and an archive of sources have not; git says: " + said.strip());
         }
         unpack(archive, folder);
     }
 
-    private static Process start(List<String> command) {
+    private static Process start(List<String> command, String commit) {
         try {
             return new ProcessBuilder(command).redirectErrorStream(true).start();
         } catch (IOException noGit) {
-            throw new TestAbortedException("git must be installed to get commit " + COMMIT + ": " + noGit.getMessage());
+            throw new TestAbortedException("git must be installed to get commit " + commit + ": " + noGit.getMessage());
         }
     }
 

@@ -28,24 +28,37 @@ class MusterRollsIT {
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack();
+        FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.LATEST);
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,
             setup = Visits.Remembered.class,
-            release = FormerMuster.FOLDER,
+            release = FormerMuster.OLDEST,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
     void the_present_one_serves_beside_the_former_and_takes_over_what_it_stored_and_gives_it_back(
             Cluster cluster, History history) {
-        requireRollsBothWays(cluster, history);
+        requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
+    }
+
+    @Test
+    @Tag("slow")
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Visits.Remembered.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = {Downing.LATE, Downing.PATIENT})
+    void the_latest_former_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        requireRollsBothWays(cluster, history, FormerMuster.LATEST);
     }
 
     /** From the former Muster, with which the nodes have started, to the present one, and back. */
-    void requireRollsBothWays(Cluster cluster, History history) {
+    void requireRollsBothWays(Cluster cluster, History history, String former) {
         cluster.awaitAllUp();
         cluster.nodes().forEach(node -> mark(node, "first"));
         try (Load load = Load.beginPatiently(history, cluster.nodes())) {
@@ -55,7 +68,7 @@ class MusterRollsIT {
                 replace(cluster, load, node, Release.present());
                 node.run(member -> EverythingTraced.on(member)); // which the former ones have to pass over
             }
-            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(FormerMuster.FOLDER))));
+            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(former))));
 
             cluster.note(load.toString());
             Audit.requireAnswered(load);

@@ -1,0 +1,112 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.Release;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. The
+ * clusters start on {@link FormerMuster#LATEST}.
+ */
+class UpgradeInFlightIT {
+    private static final String VIEWS = "-D" + Views.NAME + "=";
+
+    private static final String LOCK = "bills";
+
+    @BeforeAll
+    static void prepare() throws IOException, InterruptedException, SQLException {
+        Views.clear("rolled", "killed", "rolled_back");
+        FormerMuster.unpack(FormerMuster.LATEST);
+    }
+
+    @Test
+    @Tag("smoke")
+    @ClusterTest(
+            nodes = 2,
+            setup = WorkInFlight.Setup.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = {VIEWS + "rolled", Downing.LATE, Downing.PATIENT})
+    void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
+        cluster.awaitAllUp();
+        ClusterNode n1 = cluster.node("n1");
+        ClusterNode n2 = cluster.node("n2");
+        WorkInFlight work = new WorkInFlight(cluster);
+        long formerToken = acquireLock(n1);
+        work.add(n1);
+
+        replace(cluster, n2, Release.present());
+        work.add(n2);
+        assertThat(n2.<Boolean>call(node -> node.locks().tryAcquire(LOCK).isPresent()))
+                .as("the lock is free although a node of the former release holds it")
+                .isFalse();
+        replace(cluster, n1, Release.present());
+
+        work.finish(n2);
+        assertThat(acquireLock(n2)).isGreaterThan(formerToken);
+    }
+
+    @Test
+    @Tag("smoke")
+    @ClusterTest(
+            nodes = 1,
+            setup = WorkInFlight.Setup.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = VIEWS + "killed")
+    void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
+        cluster.awaitAllUp();
+        ClusterNode node = cluster.node("n1");
+        WorkInFlight work = new WorkInFlight(cluster);
+        long formerToken = acquireLock(node);
+        work.add(node);
+
+        node.kill();
+        node.restart(Release.present());
+        cluster.awaitAllUp();
+
+        work.finish(node);
+        assertThat(acquireLock(node)).isGreaterThan(formerToken);
+    }
+
+    @Test
+    @Tag("slow")
+    @ClusterTest(
+            nodes = 2,
+            setup = WorkInFlight.Setup.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = {VIEWS + "rolled_back", Downing.LATE, Downing.PATIENT})
+    void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
+        cluster.awaitAllUp();
+        ClusterNode n1 = cluster.node("n1");
+        ClusterNode n2 = cluster.node("n2");
+        WorkInFlight work = new WorkInFlight(cluster);
+        work.add(n1);
+        replace(cluster, n2, Release.present());
+        long presentToken = acquireLock(n2);
+        work.add(n2);
+
+        replace(cluster, n2, Release.of(Path.of(FormerMuster.LATEST)));
+
+        work.finish(n1);
+        assertThat(acquireLock(n1)).isGreaterThan(presentToken);
+    }
+
+    private static void replace(Cluster cluster, ClusterNode node, Release release) {
+        node.stop();
+        node.restart(release);
+        cluster.awaitAllUp();
+    }
+
+    /** Takes the lock and never releases it, so it becomes free only when the node is gone. */
+    private static long acquireLock(ClusterNode holder) {
+        return holder.call(node -> node.locks().acquire(LOCK, Asking.PATIENTLY).token(), Cluster.PATIENCE);
+    }
+}
