@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What keeps the start of a node cheap. */
-@Tag("smoke")
+@Tag("slow")
 class ArchivedStartIT {
     private static final String FROM_ARCHIVE = "source: shared objects file (top)";
 

@@ -9,9 +9,11 @@ import dev.muster.cassandra.CassandraServer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs with the class path that this artefact gives. */
+@Tag("slow")
 class OnlyCassandraTest {
     @Test
     void a_node_stores_states_and_events_there() throws Exception {

@@ -3,32 +3,26 @@ package dev.muster.samples.demo;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.microsoft.playwright.Browser;
-import com.microsoft.playwright.BrowserContext;
-import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.options.ColorScheme;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The page as people meet it: Debian's chromium, three node processes, and a kill. */
+@Tag("slow")
 class DemoBrowserIT {
     private static final double SOON_MILLIS = 60_000;
     private static final double FAILOVER_MILLIS = 120_000;
@@ -94,7 +88,9 @@ class DemoBrowserIT {
             assertThat(page.locator("#clicks")).hasText("2", textWithin(SOON_MILLIS));
             assertThat(page.locator("#present li")).hasCount(2, within(SOON_MILLIS));
         }
-        assertThat(CHROMIUM.complaints()).as("what the browser's console complained about").isEmpty();
+        assertThat(CHROMIUM.complaints())
+                .as("what the browser's console complained about")
+                .isEmpty();
     }
 
     @Test
@@ -116,7 +112,9 @@ class DemoBrowserIT {
         page.screenshot(new Page.ScreenshotOptions()
                 .setPath(Path.of("target", "demo-phone.png"))
                 .setFullPage(true));
-        assertThat(CHROMIUM.complaints()).as("what the browser's console complained about").isEmpty();
+        assertThat(CHROMIUM.complaints())
+                .as("what the browser's console complained about")
+                .isEmpty();
     }
 
     private static long visits() throws InterruptedException {
