@@ -48,6 +48,8 @@ class UpgradeInFlightIT {
         assertThat(n2.<Boolean>call(node -> node.locks().tryAcquire(LOCK).isPresent()))
                 .as("the lock is free although a node of the former release holds it")
                 .isFalse();
+        // From here on, the present release finishes the work that it hosts or takes over.
+        n2.run(node -> Gate.open());
         replace(cluster, n1, Release.present());
 
         work.finish(n2);
@@ -55,7 +57,7 @@ class UpgradeInFlightIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     @ClusterTest(
             nodes = 1,
             setup = WorkInFlight.Setup.class,

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.EventConsumer;
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.NodeSetup;
 import java.io.Serializable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +39,9 @@ final class WorkInFlight {
     /** Enough entities that consumers have an offset in most of their shares. */
     private static final int PURSES = 40;
 
+    /** Constant, so that an entity that failed at the closed gate is available soon after it opens. */
+    private static final Duration BACKOFF = Duration.ofMillis(100);
+
     private static final List<String> CONSUMERS = List.of("notices", "sums", "moves");
 
     private final Cluster cluster;
@@ -53,7 +58,10 @@ final class WorkInFlight {
         @Override
         public void prepare(String name, Node.Builder node) {
             node.entity(Purse.class, Purse::new)
-                    .entity(Notebook.class, Notebook::new)
+                    .entity(
+                            Notebook.class,
+                            Notebook::new,
+                            EntitySettings.defaults().withRestartBackoff(BACKOFF, BACKOFF))
                     .entity(Booking.class, Booking::new)
                     .coordination()
                     .consumer("notices", Purse.class, event -> {
@@ -201,7 +209,12 @@ final class WorkInFlight {
     private void deposit(ClusterNode client) {
         long cents = ++deposits;
         client.run(node -> IntStream.range(0, PURSES)
-                .forEach(purse -> askOnce(node, Purse.class, "order-" + purse, new Purse.Deposit(cents))));
+                .mapToObj(purse -> node.entity(Purse.class, "order-" + purse)
+                        .once("deposit " + cents)
+                        .ask(new Purse.Deposit(cents), Asking.PATIENTLY)
+                        .toCompletableFuture())
+                .toList()
+                .forEach(CompletableFuture::join));
     }
 
     private void onConsumers(ClusterNode client, ConsumerCommand command) {
