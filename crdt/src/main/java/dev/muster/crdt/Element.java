@@ -1,5 +1,6 @@
 package dev.muster.crdt;
 
+import dev.muster.membership.wire.Unicode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
@@ -14,7 +15,7 @@ import java.util.function.Function;
  */
 public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode) {
     private static final Element<String> STRINGS =
-            new Element<>(s -> s.getBytes(StandardCharsets.UTF_8), b -> new String(b, StandardCharsets.UTF_8));
+            new Element<>(Element::utf8, b -> new String(b, StandardCharsets.UTF_8));
     private static final Element<Long> LONGS = new Element<>(
             n -> ByteBuffer.allocate(Long.BYTES).putLong(n).array(),
             b -> ByteBuffer.wrap(b).getLong());
@@ -38,7 +39,10 @@ public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode)
     /** Values that have a text form, such as enums and identifiers. */
     public static <T> Element<T> text(Function<T, String> format, Function<String, T> parse) {
         return new Element<>(
-                value -> format.apply(value).getBytes(StandardCharsets.UTF_8),
-                bytes -> parse.apply(new String(bytes, StandardCharsets.UTF_8)));
+                value -> utf8(format.apply(value)), bytes -> parse.apply(new String(bytes, StandardCharsets.UTF_8)));
+    }
+
+    private static byte[] utf8(String text) {
+        return Unicode.requireWellFormed("replicated text", text).getBytes(StandardCharsets.UTF_8);
     }
 }

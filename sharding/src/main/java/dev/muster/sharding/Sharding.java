@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.References;
 import dev.muster.sharding.behavior.StuckWorkflows;
@@ -17,8 +18,6 @@ import dev.muster.sharding.routing.ShardingNode;
 import dev.muster.sharding.routing.StoredMessages;
 import dev.muster.sharding.storage.Rebuilds;
 import dev.muster.sharding.storage.StoredLedger;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -264,16 +263,9 @@ public final class Sharding implements AutoCloseable {
         if (id.length() > LONGEST_ID_BYTES) {
             throw tooLong(id.length());
         }
-        try {
-            int bytes = StandardCharsets.UTF_8
-                    .newEncoder()
-                    .encode(CharBuffer.wrap(id))
-                    .remaining();
-            if (bytes > LONGEST_ID_BYTES) {
-                throw tooLong(bytes);
-            }
-        } catch (CharacterCodingException malformed) {
-            throw new IllegalArgumentException("an entity id must be Unicode, has half a surrogate pair", malformed);
+        int bytes = Unicode.requireWellFormed("an entity id", id).getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > LONGEST_ID_BYTES) {
+            throw tooLong(bytes);
         }
         return id;
     }

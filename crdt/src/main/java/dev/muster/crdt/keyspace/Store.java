@@ -14,6 +14,7 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Steps;
 import dev.muster.crdt.causal.Write;
+import dev.muster.membership.wire.Unicode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -342,7 +343,7 @@ public final class Store implements Keyspace {
     public static String requireKey(String key) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > KEY_BYTES) {
-            throw new TooLarge("key [" + key.substring(0, SHOWN_CHARACTERS) + "...]", bytes.length, KEY_BYTES);
+            throw new TooLarge("key [" + Unicode.abbreviate(key, SHOWN_CHARACTERS) + "]", bytes.length, KEY_BYTES);
         }
         if (bytes.length == 0) {
             throw new IllegalArgumentException("key must have at least 1 byte, had none");

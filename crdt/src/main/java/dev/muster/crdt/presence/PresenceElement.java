@@ -6,6 +6,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.membership.wire.Unicode;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -55,6 +56,11 @@ record PresenceElement(Presence.Entry entry, long version) {
             throw new IllegalArgumentException(
                     "metadata must have at most " + MOST_METADATA + " entries, had " + count);
         }
+        Unicode.requireWellFormed("a presence key", entry.key());
+        entry.metadata().forEach((name, value) -> {
+            Unicode.requireWellFormed("the name of presence metadata", name);
+            Unicode.requireWellFormed("presence metadata", value);
+        });
         FrameWriter writer = new FrameWriter(WIRE_VERSION);
         writer.node(entry.node());
         writer.string(entry.session()).varint(version).string(entry.key());

@@ -1,6 +1,7 @@
 package dev.muster.membership.address;
 
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.wire.Unicode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -88,6 +89,6 @@ public record AddressLine(List<ContactPoint> contacts, List<String> faults) {
     }
 
     private static String shortened(String word) {
-        return word.length() <= MOST_QUOTED ? word : word.substring(0, MOST_QUOTED) + "...";
+        return Unicode.abbreviate(word, MOST_QUOTED);
     }
 }

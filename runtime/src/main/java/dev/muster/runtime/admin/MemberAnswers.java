@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionLog;
+import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.coordination.OpenClaim;
 import dev.muster.runtime.health.Readiness;
@@ -140,7 +141,7 @@ final class MemberAnswers {
     }
 
     private static String cut(String reason) {
-        return reason.length() <= LONGEST_REASON ? reason : reason.substring(0, LONGEST_REASON) + "...";
+        return Unicode.abbreviate(reason, LONGEST_REASON);
     }
 
     private List<OpenClaim> locks() {

@@ -1,9 +1,9 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Sharding;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -100,9 +100,6 @@ public final class Coordination {
             throw new IllegalArgumentException(
                     "a name must have 1 to " + LONGEST_NAME + " characters, had " + name.length());
         }
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-            throw new IllegalArgumentException("a name must be Unicode, has half a surrogate pair");
-        }
-        return name;
+        return Unicode.requireWellFormed("a name", name);
     }
 }

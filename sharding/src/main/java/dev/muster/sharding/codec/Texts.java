@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.FromStringDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
+import dev.muster.membership.wire.Unicode;
 import java.io.IOException;
 import java.net.URI;
 import java.time.DateTimeException;
@@ -109,7 +110,7 @@ final class Texts {
             return text.reader().apply(stored);
         } catch (DateTimeException | IllegalArgumentException | IllformedLocaleException malformed) {
             String component = context.getParser().currentName();
-            String shown = stored.length() <= LONGEST_SHOWN ? stored : stored.substring(0, LONGEST_SHOWN) + "...";
+            String shown = Unicode.abbreviate(stored, LONGEST_SHOWN);
             throw JsonMappingException.from(
                     context.getParser(),
                     (component == null || component.equals(stored) ? "" : component + " is ") + "[" + shown

@@ -1,5 +1,6 @@
 package dev.muster.sharding.delivery;
 
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Envelope;
@@ -15,7 +16,7 @@ public record Answer(Verdict verdict, String text, Cbor value) implements Envelo
     private static final int LONGEST_TEXT = 2000;
 
     public Answer {
-        text = text.length() > LONGEST_TEXT ? text.substring(0, LONGEST_TEXT) : text;
+        text = Unicode.truncate(text, LONGEST_TEXT);
     }
 
     public static Answer success(Cbor value) {

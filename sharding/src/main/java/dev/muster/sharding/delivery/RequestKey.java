@@ -1,5 +1,7 @@
 package dev.muster.sharding.delivery;
 
+import dev.muster.membership.wire.Unicode;
+
 /**
  * What a caller calls a request that is to run once, however often it is sent.
  *
@@ -12,8 +14,9 @@ public record RequestKey(String text, long firstTriedMillis) implements Delivery
 
     public RequestKey {
         if (text.isEmpty() || text.length() > LONGEST) {
-            throw new IllegalArgumentException(
-                    "the key of a request must have 1 to " + LONGEST + " characters, was [" + text + "]");
+            throw new IllegalArgumentException("the key of a request must have 1 to " + LONGEST + " characters, was ["
+                    + Unicode.abbreviate(text, LONGEST) + "]");
         }
+        Unicode.requireWellFormed("the key of a request", text);
     }
 }

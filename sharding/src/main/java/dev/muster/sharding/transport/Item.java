@@ -1,5 +1,6 @@
 package dev.muster.sharding.transport;
 
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.delivery.Answer;
 import dev.muster.sharding.delivery.Delivery;
@@ -31,7 +32,7 @@ public sealed interface Item {
         private static final int LONGEST_TEXT = 500;
 
         public Returned {
-            text = text.length() > LONGEST_TEXT ? text.substring(0, LONGEST_TEXT) : text;
+            text = Unicode.truncate(text, LONGEST_TEXT);
         }
 
         @Override
