@@ -15,6 +15,7 @@ import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.ledger.RetryState;
 import dev.muster.sharding.storage.TypeStorage;
 import java.time.Duration;
 import java.time.Instant;
@@ -85,7 +86,7 @@ final class KitHost<E extends Entity<E>> implements References {
         advance(Duration.ZERO);
         requireTime();
         Outcome<R> outcome = new Outcome<>();
-        outcome.writes(handle(delivery(RoundTrip.request(protocol, request), key, outcome::answer)));
+        outcome.writes(handle(delivery(RoundTrip.request(protocol, request), key, outcome::answer), true));
         drain();
         if (!outcome.isAnswered()) {
             time.after(outcome, settings.askTimeout(), () -> outcome.answer(null, lateAnswerTo(request)));
@@ -103,12 +104,13 @@ final class KitHost<E extends Entity<E>> implements References {
 
     private Delivery delivery(
             Object request, @Nullable RequestKey key, BiConsumer<@Nullable Object, @Nullable EntityException> answer) {
-        KitAsker asker = new KitAsker(protocol, request.getClass(), answer, again -> inbox.add(() -> handle(again)));
+        KitAsker asker =
+                new KitAsker(protocol, request.getClass(), answer, again -> inbox.add(() -> handle(again, false)));
         return new Delivery(protocol.name(), id, request, asker, key);
     }
 
     /** Has a request handled and answers it, now or later; returns the events that are written. */
-    private List<Object> handle(Delivery delivery) {
+    private List<Object> handle(Delivery delivery, boolean isFromCaller) {
         bringBack();
         Object request = delivery.request();
         if (keeper.settles(delivery, request, time.now().toEpochMilli())) {
@@ -116,7 +118,7 @@ final class KitHost<E extends Entity<E>> implements References {
         }
         KitRun run;
         try {
-            run = carryOut(keeper.isInHand() ? behavior.receiveOnce(request) : behavior.receive(request));
+            run = carryOut(keeper.isInHand() ? behavior.receiveOnce(request) : behavior.receive(request), isFromCaller);
         } finally {
             keeper.putDown();
         }
@@ -296,7 +298,8 @@ final class KitHost<E extends Entity<E>> implements References {
             handle(
                     send.kind() == Sent.Kind.ASK
                             ? delivery(send.request(), null, send::answer)
-                            : new Delivery(protocol.name(), id, send.request(), ReplyTo.NOBODY));
+                            : new Delivery(protocol.name(), id, send.request(), ReplyTo.NOBODY),
+                    false);
         } catch (EntityException failed) {
             send.answer(null, failed);
             if (send.kind() == Sent.Kind.TELL) {
@@ -315,8 +318,12 @@ final class KitHost<E extends Entity<E>> implements References {
         time.clear();
         putOff.end();
         LedgerPart stored = keeper.all();
+        RetryState retries = keeper.retryState();
         keeper.clear();
         keeper.add(stored);
+        if (retries != null) { // The test is asked for its answers again, as after a crash.
+            keeper.resume(new RetryState(List.of(), List.of(), retries.postponedReminders()));
+        }
         behavior = factory.get().behavior();
         putOff = start();
     }
@@ -336,7 +343,17 @@ final class KitHost<E extends Entity<E>> implements References {
     }
 
     private KitRun carryOut(List<Output> outputs) {
-        KitRun run = new KitRun(this, behavior, store, keeper, time).carryOut(outputs);
+        return carryOut(outputs, false);
+    }
+
+    private KitRun carryOut(List<Output> outputs, boolean isFromCaller) {
+        KitRun run = new KitRun(this, behavior, store, keeper, time);
+        run.isFromCaller = isFromCaller;
+        run.carryOut(outputs);
+        if (run.blocked != null) { // Only the test can make room, so there is no point in waiting.
+            putOff.withdraw();
+            throw new NotOwner(protocol.name() + " [" + id + "] cannot do this yet: " + run.blocked);
+        }
         if (run.failure != null) {
             recover();
             throw failed(run.failure);

@@ -1,6 +1,5 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.Encoded;
@@ -86,15 +85,14 @@ final class KitRelay {
 
     private void remind() {
         Reminders reminders = keeper.reminders();
-        List<Reminder> due =
-                reminders == null ? List.of() : reminders.due(time.now().toEpochMilli());
-        if (!due.isEmpty()) {
-            remind(due.get(0));
+        Reminder due = reminders == null ? null : reminders.firstDue(time.now().toEpochMilli());
+        if (due != null) {
+            remind(due);
         }
         goOn();
     }
 
-    /** One whose handler throws is stored with a later time, so that those behind it have their turn. */
+    /** Postpones a reminder whose handler throws, so that the others still fire. */
     private void remind(Reminder due) {
         Object request = protocol.request(due.request());
         keeper.takes(due);
@@ -102,9 +100,9 @@ final class KitRelay {
             host.act(behavior -> behavior.receiveAlone(request));
         } catch (EntityException failed) {
             Reminders left = keeper.reminders();
-            if (left != null && left.has(due)) {
-                keeper.postpones(due, time.now().plus(Reminders.FAILED_PAUSE).toEpochMilli());
-                host.act(EntityBehavior::remember);
+            if (left != null) {
+                left.retryAt(due, time.now().plus(Reminders.FAILED_PAUSE).toEpochMilli());
+                goOn();
             }
             throw failed;
         }
@@ -150,6 +148,12 @@ final class KitRelay {
         } catch (NotYet unknown) { // the receiver gives the same answer again
             failed(outbox, message);
             return;
+        } catch (EntityException handlerFailed) { // The entity has restarted with a new outbox.
+            Outbox restored = keeper.outbox();
+            if (restored != null && restored.underWay(number) != null) {
+                failed(restored, message);
+            }
+            throw handlerFailed;
         }
         goOn();
     }

@@ -3,10 +3,12 @@ package dev.muster.sharding;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LateReplies;
 import dev.muster.sharding.behavior.LedgerKeeper;
+import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.observation.TraceContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Carries out what the entity in an {@link EntityKit} has decided for one input, and keeps what came of it. */
@@ -25,6 +27,11 @@ final class KitRun implements Output.Handler {
     @Nullable
     Throwable failure;
 
+    /** Why the write could not start, if the outbox is full. */
+    @Nullable
+    String blocked;
+
+    boolean isFromCaller;
     boolean isForgotten;
     boolean hasWritten;
 
@@ -69,28 +76,36 @@ final class KitRun implements Output.Handler {
 
     @Override
     public void persist(Output.Persist output) {
-        write(() -> written.addAll(store.add(output.events())));
+        write(() -> {
+            Supplier<List<Object>> append = store.prepareEvents(output.events());
+            return () -> written.addAll(append.get());
+        });
     }
 
     @Override
     public void save(Output.Save output) {
-        write(() -> store.save(output.state()));
+        write(() -> store.prepareState(output.state()));
     }
 
     @Override
     public void remember(Output.Remember output) {
-        write(() -> {});
+        write(() -> () -> {});
     }
 
-    private void write(Runnable store) {
+    private void write(Supplier<Runnable> encoding) {
         try {
-            keeper.begin(behavior, time.now(), true, TraceContext.NONE);
-            store.run();
-        } catch (UnserializableMessage unserializable) {
-            failure = unserializable;
+            Runnable commit = encoding.get();
+            keeper.begin(behavior, time.now(), true, isFromCaller, TraceContext.NONE);
+            commit.run();
+        } catch (MustWait wait) {
+            behavior.withdraw();
+            blocked = wait.getMessage();
             return;
         } catch (LedgerKeeper.AnswerFailed failed) {
             failure = failed.failure();
+            return;
+        } catch (Throwable thrown) { // Encoding runs user code.
+            failure = thrown;
             return;
         }
         keeper.written();

@@ -5,6 +5,7 @@ import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What the entity in an {@link EntityKit} has stored, in the real encoding. */
@@ -22,18 +23,21 @@ final class KitStore {
         return journal.stream().map(protocol::event).toList();
     }
 
-    /** Adds events; returns them as they will be read. */
-    List<Object> add(List<Object> events) {
+    /** Encodes events. The result appends them, and returns them as they will be read. */
+    Supplier<List<Object>> prepareEvents(List<Object> events) {
         List<Encoded> encoded = events.stream().map(protocol::event).toList();
         List<Object> read = encoded.stream().map(protocol::event).toList();
-        journal.addAll(encoded);
-        return read;
+        return () -> {
+            journal.addAll(encoded);
+            return read;
+        };
     }
 
-    void save(Object state) {
+    /** Encodes a state. The result stores it. */
+    Runnable prepareState(Object state) {
         Encoded encoded = protocol.state(state);
         protocol.state(encoded);
-        saved = encoded;
+        return () -> saved = encoded;
     }
 
     void clear() {

@@ -1,6 +1,8 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.behavior.AfterCommit;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.delivery.EntityName;
 import dev.muster.sharding.delivery.RequestKey;
@@ -12,7 +14,10 @@ import dev.muster.sharding.ledger.Recurrence;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +27,14 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the state
  */
 public final class Persisted<S> {
+    private static final Instant LAST_REMINDER_TIME = Instant.ofEpochMilli(Long.MAX_VALUE);
+
     /** Absent if there are none to be written. */
     private final @Nullable List<Object> events;
 
     private final @Nullable S next;
     private final Entity<?> entity;
+    private List<Consumer<? super S>> actions = List.of();
 
     /** Nothing is left. */
     Persisted(Entity<?> entity) {
@@ -58,7 +66,8 @@ public final class Persisted<S> {
      *         .thenReply(Balance::cents));
      * }</pre>
      *
-     * <p>While 10 000 messages of an entity are not answered, or 8 MiB of them, requests that lead to others wait.
+     * <p>While 10,000 messages of an entity are unanswered, or 8 MiB of them, asks and tells that would send more wait in
+     * their order. Stored messages, reply handlers and reminders continue.
      *
      * @param to from {@link Entity#entity}
      * @throws IllegalArgumentException when the other entity stores nothing, so that it could not know what it has handled
@@ -87,12 +96,25 @@ public final class Persisted<S> {
      * @throws UnserializableMessage when it is no request of this entity, or cannot be encoded
      */
     public Persisted<S> remind(String name, Duration delay, Request<?, ?> request) {
-        return remindAt(name, entity.behavior().now().plus(delay), request);
+        Instant now = entity.behavior().now();
+        if (delay.isNegative()) {
+            return remindAt(name, now, request);
+        }
+        boolean isNever = delay.getSeconds() >= LAST_REMINDER_TIME.getEpochSecond() - now.getEpochSecond();
+        return remindAt(name, isNever ? LAST_REMINDER_TIME : now.plus(delay), request);
     }
 
-    /** The same at a time. */
+    /** As {@link #remind}, at a point in time. A time in the past fires at once, and {@link Instant#MAX} never. */
     public Persisted<S> remindAt(String name, Instant time, Request<?, ?> request) {
-        return wanting(new Reminder(named(name), time.toEpochMilli(), own(request), ""));
+        return wanting(new Reminder(named(name), dueMillis(time), own(request), ""));
+    }
+
+    /** Rounds up, so that the reminder cannot fire a fraction of a millisecond early. */
+    private static long dueMillis(Instant time) {
+        if (time.isBefore(Instant.EPOCH)) {
+            return 0;
+        }
+        return time.isBefore(LAST_REMINDER_TIME) ? time.plusNanos(999_999).toEpochMilli() : Long.MAX_VALUE;
     }
 
     /**
@@ -140,12 +162,43 @@ public final class Persisted<S> {
             throw new IllegalArgumentException("the name of a reminder must have 1 to " + RequestKey.LONGEST
                     + " characters, had " + name.length());
         }
-        return name;
+        return Unicode.requireWellFormed("the name of a reminder", name);
     }
 
     /**
-     * Answers with what {@code reply} makes of the state as written, or of the last one before the entity was erased. Called, and sent,
-     * only after the write.
+     * Runs an action after the write has been committed, however the request arrived. Use it for side effects that must
+     * not happen unless the write did, such as starting a call to another service:
+     *
+     * <pre>{@code
+     * on(Pay.class, pay -> persist(new Requested(pay.cents()))
+     *         .thenRun(state -> pipe(payments.charge(id(), pay.cents()), Charged::new, failure -> new Declined()))
+     *         .thenDone());
+     * }</pre>
+     *
+     * <p>The action runs like a handler, so it must not block, and it may use timers, pipes and other entities. Actions
+     * run in the order given, before the reply is sent. Each runs at most once: not for a duplicate that gets a stored
+     * reply, and not if the node dies right after the commit. Use {@link #thenSend} or {@link #remind} for work that
+     * must survive a crash.
+     *
+     * <p>If an action throws, the write stands, the remaining actions run and the caller gets its reply. The failure is
+     * then logged and counted, and the entity restarts from its stored state.
+     *
+     * @param action receives the new state, or the last state after {@code forget()}
+     */
+    public Persisted<S> thenRun(Consumer<? super S> action) {
+        List<Consumer<? super S>> all = new ArrayList<>(actions);
+        all.add(Objects.requireNonNull(action, "the action of thenRun must not be null"));
+        actions = all;
+        return this;
+    }
+
+    /**
+     * Replies with a value computed from the new state, or from the last state after {@code forget()}. Inside the
+     * function, {@code state()} returns that state, too. The reply is sent only after the commit.
+     *
+     * <p>The function should have no side effects outside the entity; use {@link #thenRun} for those. For a plain ask or
+     * tell it runs after the commit. For {@code once}, stored messages and workflow steps the reply is part of the
+     * write, so it runs just before the write is attempted, and nothing is stored if it throws.
      */
     public <R> Effect<R> thenReply(Function<? super S, ? extends R> reply) {
         return effect(reply);
@@ -156,7 +209,9 @@ public final class Persisted<S> {
         return effect(null);
     }
 
-    private <R> Effect<R> effect(@Nullable Function<? super S, ? extends R> reply) {
+    private <R> Effect<R> effect(@Nullable Function<? super S, ? extends R> replyOnly) {
+        Function<? super S, ? extends R> reply =
+                actions.isEmpty() ? replyOnly : new AfterCommit<S, R>(actions, replyOnly);
         if (next != null) {
             return new Effect.Save<>(next, reply);
         }

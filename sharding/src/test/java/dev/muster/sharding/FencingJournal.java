@@ -1,6 +1,9 @@
 package dev.muster.sharding;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.typesafe.config.Config;
+import dev.muster.sharding.storage.StoredEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +28,9 @@ import scala.util.Try;
  */
 public final class FencingJournal extends InmemJournal {
     static final AtomicBoolean FENCED = new AtomicBoolean();
+
+    /** A write is always refused if one of its events contains this. */
+    static final String REFUSED_TEXT = "too large for this journal";
 
     static final AtomicBoolean UNREADABLE = new AtomicBoolean();
     static final AtomicBoolean REFUSING = new AtomicBoolean();
@@ -59,9 +65,16 @@ public final class FencingJournal extends InmemJournal {
         return FutureConverters.asScala(GATE.get().thenCombine(deletion, (open, deleted) -> deleted));
     }
 
+    private static boolean containsRefusedText(Seq<AtomicWrite> writes) {
+        return CollectionConverters.asJava(writes).stream()
+                .flatMap(write -> CollectionConverters.asJava(write.payload()).stream())
+                .anyMatch(entry -> entry.payload() instanceof StoredEvent stored
+                        && new String(stored.event().cbor().bytes(), ISO_8859_1).contains(REFUSED_TEXT));
+    }
+
     @Override
     public Future<Seq<Try<BoxedUnit>>> asyncWriteMessages(Seq<AtomicWrite> messages) {
-        if (REFUSING.get()) {
+        if (REFUSING.get() || containsRefusedText(messages)) {
             Try<BoxedUnit> refusal = new Failure<>(new IllegalStateException("not like this"));
             return Futures.successful(
                     CollectionConverters.asScala(List.of(refusal)).toList());

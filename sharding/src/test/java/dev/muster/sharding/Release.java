@@ -4,6 +4,7 @@ import dev.muster.membership.NodeLease;
 import dev.muster.sharding.agenda.AgendaActor;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.References;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.MessageLimit;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.delivery.Delivery;
@@ -64,12 +65,22 @@ final class Release<E extends Entity<E>> {
     /** Whatever is sent to others is answered at once. */
     private static final Courier NOWHERE = new Courier() {
         @Override
+        public Cbor encodeReply(Outgoing message, Object reply) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Object decodeReply(Outgoing message, Cbor reply) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public CompletionStage<@Nullable Object> send(Outgoing message, SendKey key) {
             return CompletableFuture.completedFuture(null);
         }
 
         @Override
-        public CompletionStage<Boolean> isSettled(Incoming message) {
+        public CompletionStage<Boolean> isSettled(Incoming message, boolean isForErasure) {
             throw new AssertionError("there are no others for " + message);
         }
 

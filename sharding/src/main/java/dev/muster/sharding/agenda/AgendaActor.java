@@ -177,7 +177,7 @@ public final class AgendaActor extends AbstractPersistentActor {
             store(List.of(new Entry(enter.entityId(), enter.wakeMillis())), () -> stored(enter));
             plan();
         } else {
-            stored(enter);
+            deferAsync(enter, this::stored); // The entry that covers this one may still be being written.
         }
     }
 

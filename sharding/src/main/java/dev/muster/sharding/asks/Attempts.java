@@ -4,6 +4,7 @@ import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.observation.Activity;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,9 @@ public final class Attempts<R> {
     /** After this time a request or its answer counts as lost. */
     private static final Duration LONGEST = Duration.ofSeconds(3);
 
+    /** Longer timeouts could overflow the arithmetic on nanoseconds. */
+    private static final Duration FOREVER = Duration.ofDays(36_500);
+
     private final Asks asks;
     private final Function<Duration, CompletionStage<R>> ask;
     private final long deadlineNanos;
@@ -35,7 +39,11 @@ public final class Attempts<R> {
         this.result = new ObservedReply<>(activity);
         this.asks = asks;
         this.ask = ask;
-        this.deadlineNanos = System.nanoTime() + most.toNanos();
+        this.deadlineNanos = System.nanoTime() + clamp(most).toNanos();
+    }
+
+    private static Duration clamp(Duration timeout) {
+        return timeout.isNegative() ? Duration.ZERO : timeout.compareTo(FOREVER) > 0 ? FOREVER : timeout;
     }
 
     public CompletionStage<R> begin() {
@@ -74,7 +82,8 @@ public final class Attempts<R> {
     /** Whether another attempt may end otherwise. */
     private static boolean mayPass(Throwable failure) {
         return failure instanceof AskTimeout
-                || failure instanceof NotOwner
+                || (failure instanceof NotOwner
+                        && !String.valueOf(failure.getMessage()).endsWith(Verdict.OVERTAKEN))
                 || failure instanceof Overloaded
                 || failure instanceof WriteFailed;
     }

@@ -180,6 +180,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     }
 
     @Override
+    public long remainingMillis() {
+        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos() - asks.nanos()));
+    }
+
+    @Override
     public void isSentTo(NodeId node) {
         sentTo = node;
     }

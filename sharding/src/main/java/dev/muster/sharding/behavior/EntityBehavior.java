@@ -8,10 +8,12 @@ import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Upcasts;
 import dev.muster.sharding.ledger.LedgerEntry;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -170,7 +172,7 @@ public final class EntityBehavior {
 
     /** Handles one request. */
     public List<Output> receive(Object request) {
-        return guarded(() -> interpret(effectOf(request)));
+        return commitIfEmpty(guarded(() -> interpret(effectOf(request))));
     }
 
     /** Handles one request whose answer is to be stored with what it leads to: see {@link #answerAhead}. */
@@ -228,28 +230,68 @@ public final class EntityBehavior {
         return writing == null ? List.of() : writing.wanted();
     }
 
-    /** What the caller gets once the present write is stored; or the failure of the code that makes it, after which nothing may be written. */
+    /**
+     * Computes the reply before the write, so that it can be stored with it. The reply function sees the new state, as
+     * it does after a commit. If the result is a failure, nothing may be written.
+     */
     public Output answerAhead() {
-        List<Output> outputs = guarded(() -> {
-            Output answer = present().answerNow();
-            writing = present().answeredBy(answer);
-            return List.of(answer);
-        });
-        return outputs.get(0);
+        Object committed = state;
+        state = present().next();
+        try {
+            return guarded(() -> {
+                        Output answer = present().answerNow();
+                        writing = present().answeredBy(answer);
+                        return List.of(answer);
+                    })
+                    .get(0);
+        } finally {
+            state = committed;
+        }
     }
 
     /** Handles the request that a pipe brought home. */
     public List<Output> receivePiped(Supplier<Object> request) {
         pipes = Math.max(0, pipes - 1); // one of an instance before this one may come home here
-        return guarded(() -> interpret(effectOf(request.get())));
+        return commitIfEmpty(guarded(() -> interpret(effectOf(request.get()))));
     }
 
-    /** What the last {@link Output.Persist} or {@link Output.Save} holds is stored, or what {@link Output.Forget} was to erase is gone. */
+    /** Completes {@code persist().thenRun(...)} at once if there is nothing to store. */
+    private List<Output> commitIfEmpty(List<Output> outputs) {
+        boolean isEmpty = writing != null && writing.wanted().isEmpty() && outputs.get(0) instanceof Output.Remember;
+        return isEmpty ? written() : outputs;
+    }
+
+    /** Rejects the current request without running its handler, and stores the rejection as its reply. */
+    public List<Output> rejectOnce(String reason) {
+        return guarded(() -> interpretOnce(new Effect.Reject<>(reason)));
+    }
+
+    /**
+     * Completes the write or the erasure that has been committed. Returns what the handler, the reply function and the
+     * {@code thenRun} actions requested, then the reply, then the failure of an action if one threw.
+     */
     public List<Output> written() {
         Writing stored = present();
         state = stored.next();
         writing = null;
-        return stored.before(guarded(() -> List.of(stored.answerNow())));
+        List<Output> answered = guarded(() -> List.of(stored.answerNow()));
+        if (stored.then().isEmpty() && stored.actions().isEmpty()) {
+            return answered;
+        }
+        List<Output> outputs = new ArrayList<>(stored.then());
+        outputs.addAll(answered);
+        Output answer = outputs.remove(outputs.size() - 1);
+        List<Output> failures = new ArrayList<>();
+        for (Consumer<? super Object> action : stored.actions()) {
+            guarded(() -> {
+                        action.accept(stored.next());
+                        return List.of();
+                    })
+                    .forEach(output -> (output instanceof Output.Fail ? failures : outputs).add(output));
+        }
+        outputs.add(answer);
+        outputs.addAll(failures);
+        return outputs;
     }
 
     private Writing present() {
@@ -313,7 +355,7 @@ public final class EntityBehavior {
             return List.of(new Output.Reply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
-            return List.of(new Output.Reject(reject.reason()));
+            return List.of(new Output.Reject(Objects.requireNonNullElse(reject.reason(), "no reason was given")));
         }
         if (effect instanceof Effect.Done) {
             return List.of(new Output.Reply(null));
@@ -338,11 +380,13 @@ public final class EntityBehavior {
     }
 
     private List<Output> begin(Effect.Write<Object, ?> write) {
-        Object next = after(write.events());
-        if (write.events().isEmpty() && turn.wanted().isEmpty()) {
-            return List.of(Writing.of(next, write.reply()).answerNow());
+        Writing next = Writing.of(after(write.events()), write.reply());
+        if (write.events().isEmpty()
+                && turn.wanted().isEmpty()
+                && next.actions().isEmpty()) {
+            return List.of(next.answerNow());
         }
-        writing = Writing.of(next, write.reply());
+        writing = next;
         return List.of(write.events().isEmpty() ? new Output.Remember() : new Output.Persist(write.events()));
     }
 

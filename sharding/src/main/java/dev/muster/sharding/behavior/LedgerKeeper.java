@@ -11,6 +11,7 @@ import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.Answered;
+import dev.muster.sharding.ledger.DeferredReaction;
 import dev.muster.sharding.ledger.Inbox;
 import dev.muster.sharding.ledger.Ledger;
 import dev.muster.sharding.ledger.LedgerEntry;
@@ -25,10 +26,12 @@ import dev.muster.sharding.ledger.Outbox;
 import dev.muster.sharding.ledger.Recurrence;
 import dev.muster.sharding.ledger.Reminders;
 import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.ledger.RetryState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +51,7 @@ public final class LedgerKeeper {
     private final Retention retention;
     private final long seed;
     private @Nullable Ledger ledger;
-    /** What has a key, and is at work: a {@link Keyed}, {@link Sent}, {@link Reminder}, {@link Postponed} or {@link Outgoing}. */
+    /** What has a key, and is at work: a {@link Keyed}, {@link Sent}, {@link Reminder}, {@link DeferredReaction} or {@link Outgoing}. */
     private @Nullable Object inHand;
 
     /** What is being written. */
@@ -57,8 +60,6 @@ public final class LedgerKeeper {
     private record Keyed(RequestKey key, Class<?> request) {}
 
     private record Sent(SendKey key, Class<?> request) {}
-
-    private record Postponed(Reminder later) {}
 
     /** The code that makes an answer failed, so nothing may be written. */
     public static final class AnswerFailed extends RuntimeException {
@@ -143,9 +144,9 @@ public final class LedgerKeeper {
         inHand = due;
     }
 
-    /** Takes in hand that a reminder is to come later. */
-    public void postpones(Reminder due, long untilMillis) {
-        inHand = new Postponed(new Reminder(due.name(), untilMillis, due.request(), due.rule(), due.trace()));
+    /** Makes the next write store a reply whose handler has to wait. */
+    public void takes(DeferredReaction deferred) {
+        inHand = deferred;
     }
 
     /** Takes the answer to a message in hand. */
@@ -177,38 +178,48 @@ public final class LedgerKeeper {
     }
 
     /**
-     * What is to be written because of what is in hand, and of what the entity's code wants. Runs the code that makes the answer.
+     * Returns the ledger entries for the write that the behavior has begun. If the reply is stored, too, this runs the
+     * reply function, but only after every check that could still prevent the write.
      *
      * @param isKnown whether all members can read more than answers
+     * @param isFromCaller whether the request is an ask or a tell, which are subject to back-pressure
      * @param trace the trace context of the messages and reminders that the code wants
-     * @throws AnswerFailed when that code fails
-     * @throws NotYet when a member cannot read it, or the entity has too many messages to send
+     * @throws AnswerFailed when the reply function fails or the write exceeds a limit
+     * @throws NotYet when a member could not read the entries
+     * @throws MustWait when the outbox is full
      */
-    public LedgerPart begin(EntityBehavior behavior, Instant now, boolean isKnown, String trace) {
+    public LedgerPart begin(EntityBehavior behavior, Instant now, boolean isKnown, boolean isFromCaller, String trace) {
         news = LedgerPart.NOTHING;
+        long nowMillis = now.toEpochMilli();
         List<LedgerEntry> wanted = new ArrayList<>();
+        if (inHand instanceof Reminder due) {
+            wanted.add(next(due, now));
+        } else if (inHand instanceof Outgoing message) {
+            wanted.add(new Settled(message.number()));
+        } else if (inHand instanceof DeferredReaction deferred) {
+            wanted.add(new Settled(deferred.message().number()));
+            wanted.add(deferred.toReminder(nowMillis));
+        }
+        behavior.wanted().forEach(entry -> wanted.add(entry.tracedAs(trace)));
+        if (!isKnown && (!wanted.isEmpty() || inHand instanceof Sent)) {
+            throw new NotYet("a member is of a release without thenSend(...) and reminders");
+        }
+        if (!behavior.wanted().isEmpty()) {
+            requireReminderLimit(wanted);
+            requireRoom(wanted, isFromCaller, nowMillis);
+        }
         List<Answered> answered = List.of();
         if (inHand instanceof Keyed asked) {
             Answer answer = answer(asked.request(), behavior.answerAhead());
-            answered = List.of(new Answered(asked.key(), WireNames.of(asked.request()), now.toEpochMilli(), answer));
+            answered = List.of(new Answered(asked.key(), WireNames.of(asked.request()), nowMillis, answer));
         } else if (inHand instanceof Sent sent) {
             Answer answer = answer(sent.request(), behavior.answerAhead());
-            wanted.add(new Incoming(sent.key().origin(), sent.key().number(), answer));
-        } else if (inHand instanceof Reminder due) {
-            wanted.add(next(due, now));
-        } else if (inHand instanceof Postponed postponed) {
-            wanted.add(postponed.later());
-        } else if (inHand instanceof Outgoing message) {
-            wanted.add(new Settled(message.number()));
+            wanted.add(0, new Incoming(sent.key().origin(), sent.key().number(), answer));
         }
-        behavior.wanted().forEach(entry -> wanted.add(entry.tracedAs(trace)));
-        if (!wanted.isEmpty() && !isKnown) {
-            throw new NotYet("a member is of a release without thenSend(...) and reminders");
-        }
-        requireRoom(wanted);
         if (ledger != null || !wanted.isEmpty() || !answered.isEmpty()) {
+            ledger().expire(nowMillis);
             news = isKnown
-                    ? ledger().next(wanted, answered, TimeUnit.MILLISECONDS.toMicros(now.toEpochMilli()))
+                    ? ledger().next(wanted, answered, TimeUnit.MILLISECONDS.toMicros(nowMillis))
                     : new LedgerPart(0, answered, List.of());
         }
         return news;
@@ -224,8 +235,7 @@ public final class LedgerKeeper {
         return new Reminder(due.name(), next.toEpochMilli(), due.request(), due.rule());
     }
 
-    private void requireRoom(List<LedgerEntry> wanted) {
-        Outbox outbox = outbox();
+    private void requireRoom(List<LedgerEntry> wanted, boolean isFromCaller, long nowMillis) {
         List<Outgoing> messages = wanted.stream()
                 .filter(Outgoing.class::isInstance)
                 .map(Outgoing.class::cast)
@@ -234,19 +244,55 @@ public final class LedgerKeeper {
             throw new AnswerFailed(new IllegalStateException("a write may send " + Outbox.MOST + " messages, not "
                     + messages.size() + "; send the others with later ones"));
         }
-        boolean isAnswer = inHand instanceof Outgoing; // which would never make room if it had to wait for that
-        if (outbox != null && !messages.isEmpty() && !isAnswer && !outbox.hasRoomFor(messages)) {
-            throw NotYet.before("it has " + outbox.unanswered() + " messages to others that are not answered yet");
+        Outbox outbox = outbox();
+        // A reply handler is what makes room, so it never waits.
+        if (outbox == null || messages.isEmpty() || inHand instanceof Outgoing || outbox.hasRoomFor(messages)) {
+            return;
         }
-        Reminders reminders = reminders();
-        long added = wanted.stream()
-                .filter(entry ->
-                        entry instanceof Reminder reminder && (reminders == null || !reminders.has(reminder.name())))
-                .count();
-        if (added > 0 && added + (reminders == null ? 0 : reminders.size()) > Reminders.MOST) {
+        if (isFromCaller || !outbox.acceptsOverflow(messages, nowMillis)) {
+            throw new MustWait(
+                    "it has " + outbox.unanswered() + " messages to others that are not answered yet",
+                    false,
+                    () -> outbox.hasRoomFor(messages));
+        }
+        outbox.overflowed(nowMillis);
+    }
+
+    private void requireReminderLimit(List<LedgerEntry> wanted) {
+        Reminders reminders = Objects.requireNonNullElseGet(reminders(), Reminders::new);
+        if (reminders.sizeAfter(wanted) > Math.max(Reminders.MOST, reminders.size())) {
             throw new AnswerFailed(new IllegalStateException("an entity may have " + Reminders.MOST
                     + " reminders; give those that replace each other one name"));
         }
+    }
+
+    /**
+     * Checks that no stored message is in flight, other than the one being handled. An erased entity could neither send
+     * its messages nor recognize duplicates.
+     *
+     * @throws MustWait if one is
+     */
+    public void requireErasable() {
+        Ledger current = ledger;
+        String hindrance = current == null ? null : current.hindrance(handledNumber());
+        if (current != null && hindrance != null) {
+            throw new MustWait(hindrance, true, () -> current.hindrance() == null);
+        }
+    }
+
+    /** Returns whether the erasure that the current message asks for waits, through other entities, for itself. */
+    public boolean isInErasureCycle() {
+        Outbox outbox = outbox();
+        return outbox != null && outbox.isInErasureCycle(handledNumber());
+    }
+
+    /** Returns the number of the entity's own message that is being handled, or whose reply is; 0 if there is none. */
+    private long handledNumber() {
+        Outbox outbox = outbox();
+        if (inHand instanceof Sent sent && outbox != null && sent.key().origin().life() == outbox.life()) {
+            return sent.key().number();
+        }
+        return inHand instanceof Outgoing message ? message.number() : 0;
     }
 
     private Answer answer(Class<?> request, Output output) {
@@ -275,15 +321,11 @@ public final class LedgerKeeper {
         return wakeMillis;
     }
 
-    /**
-     * The same for what is stored.
-     *
-     * @param triedMillis reminders that were due then have been tried, and do not count
-     */
-    public long nextWakeMillis(long nowMillis, long triedMillis) {
+    /** The same for what is stored. */
+    public long nextWakeMillis(long nowMillis) {
         Reminders reminders = reminders();
         Outbox outbox = outbox();
-        long wakeMillis = reminders == null ? Agenda.NEVER : reminders.nextMillisAfter(triedMillis);
+        long wakeMillis = reminders == null ? Agenda.NEVER : reminders.nextMillis();
         if (outbox == null || outbox.size() == 0) {
             return wakeMillis;
         }
@@ -340,9 +382,17 @@ public final class LedgerKeeper {
         return ledger == null ? null : ledger.reminders();
     }
 
-    /** Why the entity cannot be erased yet, as a clause; null if it can be. */
-    public @Nullable String hindrance() {
-        return ledger == null ? null : ledger.hindrance();
+    /** Returns the delivery progress and back-off to hand to the next instance, or null if there is none. */
+    public @Nullable RetryState retryState() {
+        RetryState state = ledger == null ? null : ledger.retryState();
+        return state == null || state.isEmpty() ? null : state;
+    }
+
+    /** Applies the retry state of the previous instance, after recovery. */
+    public void resume(@Nullable RetryState previous) {
+        if (ledger != null && previous != null) {
+            ledger.resume(previous);
+        }
     }
 
     /** How much there is to be stored with a state. */

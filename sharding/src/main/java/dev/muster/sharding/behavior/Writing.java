@@ -3,6 +3,7 @@ package dev.muster.sharding.behavior;
 import dev.muster.sharding.ledger.LedgerEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,9 +46,12 @@ record Writing(
         return new Writing(corrected, reply, then, wanted, answer);
     }
 
-    /** What else the handler asked for, and behind it the answer. */
-    List<Output> before(List<Output> answered) {
-        return then.isEmpty() ? answered : followedBy(answered).then;
+    /** Returns the actions that were given to {@code thenRun}. */
+    @SuppressWarnings("unchecked") // they take the entity's state type
+    List<Consumer<? super Object>> actions() {
+        return reply instanceof AfterCommit<?, ?> afterCommit
+                ? ((AfterCommit<Object, ?>) afterCommit).actions()
+                : List.of();
     }
 
     static int pipesIn(List<Output> outputs) {

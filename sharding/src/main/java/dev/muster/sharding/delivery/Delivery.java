@@ -52,6 +52,11 @@ public record Delivery(
         return protocol.request(request);
     }
 
+    /** Returns whether this is an ask or a tell, as opposed to a stored message or a query about one. */
+    public boolean isFromCaller() {
+        return key == null || key instanceof RequestKey;
+    }
+
     /** The name of the entity for people. */
     public String label() {
         return entityType + " [" + entityId + "]";

@@ -18,6 +18,11 @@ public interface ReplyTo {
     /** The request has been sent to another node. */
     void isSentTo(NodeId node);
 
+    /** Returns how much longer the caller will wait for the reply, or a negative value if that is unknown. */
+    default long remainingMillis() {
+        return -1;
+    }
+
     /** Whether somebody has asked and does not wait any more. */
     boolean isGivenUp();
 

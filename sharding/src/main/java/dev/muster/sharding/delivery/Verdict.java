@@ -30,6 +30,9 @@ public enum Verdict {
     /** What is said of a message that was handled, and whose answer nobody waits for. */
     public static final String HANDLED = "handled";
 
+    /** Ends the text of a failure that must not be retried automatically, because the retry would arrive out of order. */
+    public static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
+
     private final int code;
 
     Verdict(int code) {

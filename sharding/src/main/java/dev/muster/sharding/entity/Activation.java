@@ -1,9 +1,9 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.agenda.AgendaActor;
 import dev.muster.sharding.behavior.Fatal;
+import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.entity.Lifecycle.State;
 import dev.muster.sharding.passivation.EvictionEntry;
@@ -46,6 +46,9 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     @Nullable
     Stash waiting;
+    /** The asks and tells behind a request that has to wait; null if none does. */
+    @Nullable
+    Backlog backlog;
     /** The command to leave memory that came while it was busy; carried out as soon as nothing waits. */
     @Nullable
     LifecycleCommand parting;
@@ -59,6 +62,9 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     /** It has failed, and handled nothing since. */
     boolean hasFailed;
+
+    /** The entity is being read for a wake-up or an internal query, and is activated only if it turns out to have work. */
+    boolean isProbing;
 
     /** It is time for something that it wants to be reminded of, or owes others. */
     enum Wake {
@@ -143,6 +149,11 @@ public final class Activation extends Worker implements Resident, Storage.Client
                         ActorRef.noSender());
     }
 
+    /** Makes sure that the agenda wakes the entity no later than this, without waiting for the entry to be stored. */
+    void ensureWakeup(long wakeMillis) {
+        shard.ownerActor().tell(new AgendaActor.Enter(id, wakeMillis, failure -> {}), ActorRef.noSender());
+    }
+
     /** Says when it is to come next by itself. */
     void next(long wakeMillis) {
         shard.ownerActor().tell(new AgendaActor.Next(id, wakeMillis), ActorRef.noSender());
@@ -158,11 +169,8 @@ public final class Activation extends Worker implements Resident, Storage.Client
         return entities.later(delay, () -> tell(message));
     }
 
-    /** What others owe it an answer to; null if nothing. For any thread. */
-    public @Nullable UnansweredMessages unanswered() {
-        EntityInstance present = instance;
-        MessageRelay relay = present == null ? null : present.relay();
-        return relay == null ? null : relay.unanswered();
+    DeliveryProgress deliveryProgress() {
+        return shard.deliveryProgress();
     }
 
     /** While a timer runs, the entity is in use: its request would be lost with it. */
@@ -185,12 +193,20 @@ public final class Activation extends Worker implements Resident, Storage.Client
     @Override
     public boolean isSettled() {
         EntityInstance present = instance;
-        return (state == State.PRESENT || state == State.WRITING) && present != null && !present.isBusy();
+        return (state == State.PRESENT || state == State.WRITING)
+                && present != null
+                && !present.isBusy()
+                && backlog == null;
     }
 
     @Override
     void takes() {
-        usesWhenTaken = uses - (waiting == null ? 0 : waiting.requests());
+        usesWhenTaken = uses - waitingRequests();
+    }
+
+    /** Returns the number of requests in the stash and the backlog. */
+    int waitingRequests() {
+        return (waiting == null ? 0 : waiting.requests()) + (backlog == null ? 0 : backlog.size());
     }
 
     @Override
@@ -208,6 +224,9 @@ public final class Activation extends Worker implements Resident, Storage.Client
     void receive(Object message) {
         try {
             dispatch(message);
+            if (backlog != null) {
+                goOn();
+            }
         } catch (Throwable broken) { // else nobody would ever run it again
             LOG.error("[{}] could not take a message", label(), Fatal.survived(broken));
             shard.lifecycle().end(this, broken);
@@ -227,7 +246,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         } else {
             switch (state) {
                 case ABSENT -> shard.lifecycle().begin(this, message);
-                case PRESENT -> handle(message);
+                case PRESENT -> handleInOrder(message);
                 case ENTERING, READING, WRITING, FORGETTING -> await(message);
                 case DOWN -> shard.lifecycle().stayDown(this, message);
             }
@@ -293,8 +312,10 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     private void goOn() {
+        drainBacklog();
         for (Object next = nextWaiting(); next != null; next = nextWaiting()) {
             dispatch(next);
+            drainBacklog();
         }
         if (parting != null && state == State.PRESENT) {
             handle(parting);
@@ -308,6 +329,47 @@ public final class Activation extends Worker implements Resident, Storage.Client
             waiting = null;
         }
         return next;
+    }
+
+    private void drainBacklog() {
+        while (backlog != null && state == State.PRESENT) {
+            Delivery next = backlog.poll(System.nanoTime());
+            if (next == null) {
+                backlog = backlog.size() == 0 ? null : backlog;
+                return;
+            }
+            handle(next);
+        }
+    }
+
+    /** Handles a message, unless it is a request that has to stay behind a blocked one. */
+    private void handleInOrder(Object message) {
+        if (backlog == null) {
+            handle(message);
+        } else if (message instanceof Delivery delivery && delivery.isFromCaller()) {
+            if (!backlog.add(delivery, System.nanoTime())) {
+                entities.admission().overloaded(delivery, backlog.size());
+            }
+        } else if (message == backlog) {
+            backlog.tick(System.nanoTime());
+            later(Backlog.TICK, backlog);
+            if (present().mayAct()) {
+                present().relaying().send(); // Repeats the queries that an erasure is waiting for.
+            }
+        } else {
+            handle(message);
+        }
+    }
+
+    /** Keeps a request that has to wait at the head of the backlog. */
+    void holdBack(Delivery delivery, MustWait wait) {
+        if (backlog == null) {
+            long nowNanos = System.nanoTime();
+            backlog = new Backlog(entities.hosting().settings().askTimeout(), entities.admission()::expired, nowNanos);
+            backlog.add(delivery, nowNanos);
+            later(Backlog.TICK, backlog); // The backlog is its own tick message, so stale ticks are ignored.
+        }
+        backlog.block(String.valueOf(wait.getMessage()), wait::isOver);
     }
 
     private void handle(Object message) {
@@ -361,6 +423,11 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     /** Answers everybody who waits. */
     void dismiss(Consumer<Delivery> answer) {
+        Backlog blocked = backlog;
+        backlog = null;
+        if (blocked != null) {
+            blocked.drain().forEach(answer);
+        }
         Stash left = waiting;
         waiting = null;
         if (left != null) {

@@ -1,8 +1,10 @@
 package dev.muster.sharding.entity;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.LedgerKeeper;
+import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.ShardingTallies;
@@ -10,18 +12,40 @@ import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
 import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.ledger.LedgerEntry.Reminder;
+import dev.muster.sharding.ledger.Outbox;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /** Lets requests through to an entity's code, and answers those that it does not take. One for each entity type; thread safe. */
-record Admission(Hosting hosting, ShardingTallies tallies, Backoffs backoffs) {
+final class Admission {
+    private static final Logger LOG = OneLineLogger.of(Admission.class);
+
     /** How long what an entity tells itself waits when its node has no lease. */
     static final Duration PAUSE = Duration.ofMillis(100);
     /** How long it waits when what it leads to cannot be stored yet. A rollout takes minutes. */
     static final Duration LONG_PAUSE = Duration.ofSeconds(5);
 
+    /** The delay before a timer or a pipe that has to wait for stored messages is tried again. */
+    private static final Duration BLOCKED_PAUSE = Duration.ofMillis(500);
+
+    private static final long DROP_LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
     /** What is said of a node without a lease, before what became of the request. */
     private static final String NOT_SERVED = "is not served here: too few members hear this node; ";
+
+    private final Hosting hosting;
+    private final ShardingTallies tallies;
+    private final Backoffs backoffs;
+    private final AtomicLong nextDropLogNanos = new AtomicLong(System.nanoTime());
+
+    Admission(Hosting hosting, ShardingTallies tallies, Backoffs backoffs) {
+        this.hosting = hosting;
+        this.tallies = tallies;
+        this.backoffs = backoffs;
+    }
 
     /** The request as the code of an entity in memory gets it; null when it needs no handler or cannot have one now, and has been answered. */
     @Nullable
@@ -69,27 +93,76 @@ record Admission(Hosting hosting, ShardingTallies tallies, Backoffs backoffs) {
                 tallies.unserializableMessages.increment();
                 delivery.replyTo().fail(Verdict.UNSERIALIZABLE, text(malformed));
             }
+        } catch (Throwable thrown) { // A request's constructor and an upcast are user code.
+            tallies.unserializableMessages.increment();
+            delivery.replyTo()
+                    .fail(Verdict.UNSERIALIZABLE, delivery.label() + " failed to decode the request: " + text(thrown));
         }
         return null;
     }
 
-    /** What a message asks for cannot be done yet, and nothing was: it comes again. */
-    static void postpone(@Nullable Object message, NotYet reason, EntityInstance instance, Activation entity) {
-        if (message instanceof Delivery delivery) {
+    /** Arranges another attempt for an input whose write has to wait for a release. Nothing was done. */
+    static void postpone(@Nullable Object input, NotYet reason, EntityInstance instance, Activation entity) {
+        if (input instanceof Delivery delivery) {
             notYet(delivery, reason);
-        } else if (message instanceof RunningTimers.Fired fired && fired.period() == null) {
-            instance.arm(fired, LONG_PAUSE);
-        } else if (message instanceof Piped) {
+        } else if (input instanceof Reminder reminder) {
+            instance.relaying().reminders().postpone(reminder, LONG_PAUSE);
+        } else {
+            repeat(input, LONG_PAUSE, instance, entity);
+        }
+    }
+
+    /** Arranges another attempt for an input whose write has to wait for stored messages. Nothing was done. */
+    static void postpone(@Nullable Object input, MustWait wait, EntityInstance instance, Activation entity) {
+        MessageRelay relay = instance.relaying();
+        if (input instanceof Delivery delivery && delivery.isFromCaller()) {
+            entity.holdBack(delivery, wait);
+        } else if (input instanceof Delivery message) {
+            // Its sender retries, and sends nothing else to this entity until then.
+            String text = message.label() + " cannot do this yet: " + wait.getMessage();
+            Outbox outbox = relay.keeper().outbox();
+            if (wait.isErasure() && outbox != null && outbox.unanswered() > 0) {
+                message.replyTo().fail(Verdict.OVERLOADED, text + outbox.erasureProbes());
+            } else {
+                message.replyTo().notYet(message, text);
+            }
+        } else if (input instanceof Reminder reminder) {
+            relay.reminders().block(reminder, wait);
+        } else {
+            repeat(input, BLOCKED_PAUSE, instance, entity);
+        }
+        relay.workToward(wait);
+    }
+
+    private static void repeat(@Nullable Object input, Duration pause, EntityInstance instance, Activation entity) {
+        if (input instanceof RunningTimers.Fired fired && fired.period() == null) {
+            instance.arm(fired, pause);
+        } else if (input instanceof Piped) {
             instance.behavior().awaitPipe();
-            entity.later(LONG_PAUSE, message);
-        } else if (message instanceof MessageRelay.Reaction) {
-            entity.later(LONG_PAUSE, message);
+            entity.later(pause, input);
+        } else if (input instanceof MessageRelay.Reaction) {
+            entity.later(pause, input);
         }
     }
 
     private static void notYet(Delivery delivery, NotYet reason) {
-        String guess = reason.isBusy() ? "" : "; probably a new release is being rolled out";
-        delivery.replyTo().notYet(delivery, delivery.label() + " cannot do this yet: " + reason.getMessage() + guess);
+        String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
+        delivery.replyTo().notYet(delivery, text + "; probably a new release is being rolled out");
+    }
+
+    /** Fails a request that leaves the {@link Backlog} unhandled. */
+    void expired(Delivery delivery, String text) {
+        if (!delivery.replyTo().isTold()) {
+            delivery.replyTo().fail(Verdict.NOT_OWNER, text);
+            return;
+        }
+        tallies.undelivered.increment();
+        long nowNanos = System.nanoTime();
+        long nextNanos = nextDropLogNanos.get();
+        if (nowNanos - nextNanos >= 0
+                && nextDropLogNanos.compareAndSet(nextNanos, nowNanos + DROP_LOG_INTERVAL_NANOS)) {
+            LOG.warn("Dropped a tell; further drops within a minute are only counted: [{}]", text);
+        }
     }
 
     /** The node of an entity in memory has no lease. */

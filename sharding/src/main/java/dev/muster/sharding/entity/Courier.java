@@ -1,5 +1,6 @@
 package dev.muster.sharding.entity;
 
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
@@ -11,8 +12,20 @@ public interface Courier {
     /** Sends a message once. The stage has the reply, or fails as an ask does. */
     CompletionStage<@Nullable Object> send(Outgoing message, SendKey key);
 
-    /** Asks whoever has sent a message whether it will never send it again. False also when there is no answer. */
-    CompletionStage<Boolean> isSettled(Incoming message);
+    /**
+     * Asks the sender of a message whether it will never send it again. The result is false if there is no answer.
+     *
+     * @param isForErasure whether a sender whose type no member hosts counts as settled. An erasure cannot wait for
+     *     such a sender; routine cleanup can, and so stays safe if the type returns.
+     */
+    CompletionStage<Boolean> isSettled(Incoming message, boolean isForErasure);
+
+    /** Encodes the reply to a message. */
+    Cbor encodeReply(Outgoing message, @Nullable Object reply);
+
+    /** Reverses {@link #encodeReply}. */
+    @Nullable
+    Object decodeReply(Outgoing message, Cbor reply);
 
     /**
      * The message as its sender had it.

@@ -1,17 +1,21 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LedgerKeeper;
+import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PutOff;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.RunningTimers.Fired;
+import dev.muster.sharding.ledger.LedgerEntry.Reminder;
 import dev.muster.sharding.observation.Activity;
 import dev.muster.sharding.observation.Step.Result;
 import dev.muster.sharding.storage.Storage;
@@ -20,6 +24,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * One instance of an entity at work: feeds the behavior, carries out its outputs, answers. A failure of the
@@ -33,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread safe: the entity's activation owns it.
  */
 final class EntityInstance implements Output.Handler, Storage.Instance {
+    private static final Logger LOG = OneLineLogger.of(Activation.class);
+
     private final LocalEntities entities;
     private final EntityBehavior behavior;
     private final Activation activation;
@@ -54,6 +61,8 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     private @Nullable PutOff putOff;
     /** Nothing is left of the entity that this was. */
     boolean isForgotten;
+    /** The latest input was a stored message, a reply to one or a reminder, which have their own back-off. */
+    boolean isHandlingStoredWork;
 
     EntityInstance(Activation activation, LocalEntities entities, Storage storage) {
         this.entities = entities;
@@ -94,7 +103,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     MessageRelay relaying() {
         if (relay == null) {
-            relay = new MessageRelay(this, activation, entities);
+            relay = new MessageRelay(this, activation, entities.hosting());
         }
         return relay;
     }
@@ -120,6 +129,11 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
             watched.end(result, cause);
             watched = Watched.NOT;
         }
+    }
+
+    /** Returns whether the input being handled is an ask or a tell. */
+    boolean isHandlingCaller() {
+        return message instanceof Delivery delivery && delivery.isFromCaller();
     }
 
     /** Whether this node has a lease now. */
@@ -153,6 +167,9 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     private void deliver(Delivery delivery) {
         Object request = entities.admission().admit(delivery, this);
         if (request == null) {
+            if (relay != null && delivery.key() instanceof SettledKey) {
+                relay.settles(); // The receiver may be waiting to be erased, and will ask again.
+            }
             return;
         }
         message = delivery;
@@ -202,6 +219,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     void writeFailed(String what, Throwable cause) {
         entities.tallies().failedWrites.increment();
         unwatch(Result.FAILED, cause);
+        backOff(cause);
         answered().fail(Verdict.WRITE_FAILED, activation.label() + ": " + what + ": " + Admission.text(cause));
     }
 
@@ -261,7 +279,11 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     @Override
     public void fail(Output.Fail output) {
+        if (failure != null) { // Only the last failure is logged by the restart.
+            LOG.warn("{} failed", activation.label(), failure);
+        }
         failure = output.cause();
+        backOff(failure);
         entities.tallies().failures.increment();
         unwatch(Result.FAILED, failure);
         Verdict verdict = failure instanceof UnserializableMessage ? Verdict.UNSERIALIZABLE : Verdict.ENTITY_FAILED;
@@ -323,6 +345,12 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         timers.arm(fired, delay);
     }
 
+    private void backOff(Throwable cause) {
+        if (relay != null) {
+            relay.backOff(message, cause);
+        }
+    }
+
     private Class<?> asked(Delivery delivery) {
         return delivery.request() instanceof Encoded encoded
                 ? entities.hosting().protocol().requestClass(encoded)
@@ -341,11 +369,15 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     private void carryOut(List<Output> outputs) {
         if (!lease.isValid()) {
+            isHandlingStoredWork = false;
             unwatch(Result.REFUSED, null);
             entities.admission().fenced(answered(), activation.label(), "what it did is void");
             throw new EntityFailure(
                     activation, new IllegalStateException("its node lost its lease while it was at work"));
         }
+        isHandlingStoredWork = message instanceof Delivery delivery
+                ? !delivery.isFromCaller()
+                : message instanceof Reminder || message instanceof MessageRelay.Reaction;
         perform(outputs);
     }
 
@@ -359,22 +391,49 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         } catch (LedgerKeeper.AnswerFailed failed) {
             fail(new Output.Fail(failed.failure()));
         } catch (NotYet reason) {
-            behavior.withdraw();
-            if (putOff != null) {
-                putOff.withdraw();
-            }
-            unwatch(Result.REFUSED, null);
-            Object postponed = message;
-            answered();
-            Admission.postpone(postponed, reason, this, activation);
-            if (relay != null && reason.isBusy()) {
-                relay.send(); // what it waits for may need a question
-            }
-        } catch (RuntimeException | AssertionError thrown) { // by a future that the user's code gave to a pipe
+            Admission.postpone(withdraw(), reason, this, activation);
+        } catch (MustWait wait) {
+            await(wait);
+        } catch (Throwable thrown) { // Encoding runs user code, and so does starting a pipe.
             fail(new Output.Fail(thrown));
         }
         if (failure != null) {
             throw new EntityFailure(activation, failure);
+        }
+    }
+
+    /** Postpones the current input, unless it would then block what it is waiting for. */
+    private void await(MustWait wait) {
+        LedgerKeeper keeper = keeping();
+        if (message instanceof MessageRelay.Reaction reaction) {
+            discardEffects();
+            keeper.takes(relaying().defer(reaction));
+            perform(behavior.remember());
+        } else if (wait.isErasure()
+                && message instanceof Delivery
+                && !isHandlingCaller()
+                && keeper.isInErasureCycle()) {
+            discardEffects();
+            perform(behavior.rejectOnce(activation.label()
+                    + " cannot be erased, because its own stored messages are waiting for this erasure"));
+        } else {
+            Admission.postpone(withdraw(), wait, this, activation);
+        }
+    }
+
+    /** Undoes the handling of the current input, and returns that input. */
+    private @Nullable Object withdraw() {
+        discardEffects();
+        unwatch(Result.REFUSED, null);
+        Object input = message;
+        answered();
+        return input;
+    }
+
+    private void discardEffects() {
+        behavior.withdraw();
+        if (putOff != null) {
+            putOff.withdraw();
         }
     }
 
@@ -388,7 +447,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         if (relay == null) {
             encoded.begin().run();
         } else {
-            relay.write(encoded.begin());
+            relay.reminders().write(encoded.begin());
         }
         activation.writes();
     }

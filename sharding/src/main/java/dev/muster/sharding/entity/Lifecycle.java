@@ -1,11 +1,14 @@
 package dev.muster.sharding.entity;
 
+import static dev.muster.sharding.observation.Step.Result.SUCCESS;
+
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.agenda.Agenda;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.Fatal;
 import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.passivation.EvictionEntry;
 import dev.muster.sharding.storage.Storage;
@@ -29,6 +32,9 @@ import org.slf4j.Logger;
  *
  * <p>An entity that is to be erased is FORGETTING until nothing is left of it, and ABSENT then.
  *
+ * <p>A wake-up and a query about a stored message only probe an absent entity: they read its ledger, and go from READING
+ * back to ABSENT unless it has work to do. So neither runs {@code onActivate} nor makes an erased entity remembered.
+ *
  * <p>The state is in each {@link Activation}, so that an entity needs no object for this. Only the thread that runs an activation calls this for it.
  */
 record Lifecycle(ShardHost shard, LocalEntities entities) {
@@ -47,6 +53,7 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
 
     /** Only a request brings an entity into memory, or {@link LifecycleCommand#COME} unless its shard is about to stop. */
     void begin(Activation entity, Object message) {
+        entity.isProbing = message == Activation.Wake.INSTANCE || isQuery(message);
         if (message instanceof Delivery delivery) {
             Throwable failure = start(entity, delivery.trace());
             if (failure == null) {
@@ -65,22 +72,47 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         }
     }
 
+    private static boolean isQuery(Object message) {
+        return message instanceof Delivery delivery && delivery.key() instanceof SettledKey;
+    }
+
+    private static boolean isRequestToActivate(Object message) {
+        return message == LifecycleCommand.COME || (message instanceof Delivery && !isQuery(message));
+    }
+
+    private static boolean hasRequestToActivate(Activation entity) {
+        return entity.backlog != null
+                || (entity.waiting != null && entity.waiting.anyMatch(Lifecycle::isRequestToActivate));
+    }
+
+    private boolean isToBeRemembered(Activation entity) {
+        return shard.isRemembered() && !entity.isProbing;
+    }
+
     /** Starts the entity because of what has that trace context, or stays down; the failure if it failed at once. */
     private @Nullable Throwable start(Activation entity, String trace) {
         Failures failures = entities.backoffs().of(entity.entityId());
         long nowNanos = System.nanoTime();
         if (!failures.isDue(nowNanos)) {
-            goDown(entity, failures, nowNanos, shard.isRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
+            goDown(
+                    entity,
+                    failures,
+                    nowNanos,
+                    isToBeRemembered(entity) ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
             return null;
         }
         entity.hasFailed = failures.inRow() > 0;
         entity.entry = entities.arrived(entity);
-        if (!shard.isRemembered()) {
+        if (!isToBeRemembered(entity)) {
             return restore(entity, trace);
         }
+        remember(entity);
+        return null;
+    }
+
+    private void remember(Activation entity) {
         entity.state = State.ENTERING;
         shard.ownerActor().tell(new RememberedEntitiesActor.Enter(entity), ActorRef.noSender());
-        return null;
     }
 
     /** Begins a new instance with what is stored. */
@@ -112,14 +144,58 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
             dismissIfFailed(entity, failed(entity, report.reason()));
         } else {
             dismissIfFailed(
-                    entity, entity.state == State.ENTERING ? restore(entity, TraceContext.NONE) : activate(entity));
+                    entity, entity.state == State.ENTERING ? restore(entity, TraceContext.NONE) : recovered(entity));
         }
+    }
+
+    private @Nullable Throwable recovered(Activation entity) {
+        MessageRelay relay = entity.present().relay();
+        if (relay == null) {
+            shard.deliveryProgress().remove(entity.entityId());
+        } else {
+            relay.recovered();
+        }
+        if (entity.isProbing && !hasRequestToActivate(entity) && (relay == null || !relay.hasWorkNow())) {
+            finishProbe(entity);
+            return null;
+        }
+        if (entity.isProbing && shard.isRemembered()) {
+            entity.isProbing = false;
+            release(entity);
+            remember(entity);
+            return null;
+        }
+        return activate(entity);
+    }
+
+    private void finishProbe(Activation entity) {
+        EntityInstance instance = entity.present();
+        instance.unwatch(SUCCESS, null);
+        boolean wasWoken = entity.waiting != null && entity.waiting.anyMatch(Activation.Wake.INSTANCE::equals);
+        entity.dismiss(instance::handle);
+        if (wasWoken && instance.mayAct()) {
+            instance.relaying().reminders().updateWakeup();
+        } else if (wasWoken) {
+            entity.comesAgain();
+        }
+        leave(entity);
     }
 
     private @Nullable Throwable activate(Activation entity) {
         entity.state = State.PRESENT;
+        entity.isProbing = false;
         Throwable failure = entity.present().run(EntityBehavior::activate);
-        return failure == null ? null : failed(entity, failure);
+        if (failure != null) {
+            return failed(entity, failure);
+        }
+        if (entity.backlog != null) {
+            entity.backlog.unblock();
+        }
+        MessageRelay relay = entity.present().relay();
+        if (relay != null && relay.hasWorkNow()) {
+            entity.wake();
+        }
+        return null;
     }
 
     /** It could not start. A remembered entity tries again by itself, others with the next request. */
@@ -129,7 +205,7 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         } else { // the stack is worth its lines once
             LOG.warn("{} could not start", entity.label(), cause);
         }
-        if (cause instanceof NotOwner && !shard.isRemembered()) {
+        if (cause instanceof NotOwner && !isToBeRemembered(entity)) {
             entity.comesAgain();
             leave(entity); // that was no failure of the entity's
         } else {
@@ -160,14 +236,23 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         Failures failures = entities.backoffs().failed(entity.entityId(), nowNanos);
         entity.comesAgain();
         leave(entity);
-        if (shard.isRemembered() && !shard.isLeaving()) {
+        if (isToBeRemembered(entity) && !shard.isLeaving()) {
             goDown(entity, failures, nowNanos, LifecycleCommand.COME);
         }
     }
 
-    /** Its code has failed: it starts again from what is stored, at once or after its back-off. */
+    /**
+     * Restarts a failed entity from its stored state, at once or after a back-off. A stored message, reply handler or
+     * reminder backs off by itself, so its failure does not keep the entity from serving everything else.
+     */
     void startAgain(Activation entity, EntityFailure failure) {
         LOG.warn("{}", failure.getMessage(), failure.getCause());
+        if (entity.present().isHandlingStoredWork) {
+            entity.comesAgain();
+            release(entity);
+            dismissIfFailed(entity, restore(entity, TraceContext.NONE));
+            return;
+        }
         long nowNanos = System.nanoTime();
         Failures failures = entities.backoffs().failed(entity.entityId(), nowNanos);
         entity.hasFailed = true;
@@ -212,7 +297,10 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         try {
             entity.present().forgotten();
         } catch (EntityFailure failure) { // its caller knows
-            LOG.warn("[{}] is erased, but could not say so", entity.label(), failure.getCause());
+            LOG.warn(
+                    "[{}] was erased, but its thenReply or thenRun function failed",
+                    entity.label(),
+                    failure.getCause());
         }
         entity.next(Agenda.NEVER);
         entity.worked();
@@ -223,10 +311,16 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
     private void makeWay(Activation entity) {
         LifecycleCommand command = entity.parting;
         leave(entity);
-        if (entity.waiting == null || entity.waiting.requests() == 0) {
+        shard.deliveryProgress().remove(entity.entityId());
+        if (entity.waitingRequests() == 0) {
             entity.waiting = null;
+            entity.backlog = null;
             return;
         }
+        if (entity.backlog != null && entity.backlog.size() == 0) {
+            entity.backlog = null;
+        }
+        entity.isProbing = !hasRequestToActivate(entity);
         entity.parting = command;
         dismissIfFailed(entity, start(entity, TraceContext.NONE));
     }
@@ -238,13 +332,17 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
             return;
         }
         entity.parting = command;
+        if (entity.backlog != null) { // It leaves once the backlog is empty.
+            entity.backlog.close(System.nanoTime());
+            return;
+        }
         MessageRelay relay = entity.present().relay();
         if (relay != null && relay.settles()) { // it leaves once that is written
             return;
         }
         entity.parting = null;
         if (relay != null) {
-            relay.rests();
+            relay.reminders().beforePassivation();
         }
         Throwable failure = entity.present().run(EntityBehavior::passivate);
         if (failure != null) {

@@ -1,18 +1,18 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.agenda.Agenda;
 import dev.muster.sharding.behavior.LedgerKeeper;
+import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.behavior.Output;
-import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.delivery.Answer;
 import dev.muster.sharding.delivery.EntityName;
 import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.ledger.DeferredReaction;
+import dev.muster.sharding.ledger.ErasureWaits;
 import dev.muster.sharding.ledger.Inbox;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
@@ -23,6 +23,7 @@ import dev.muster.sharding.observation.Step.Result;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -30,15 +31,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Sees to what one instance of an entity remembers beside its state: sends the messages that it has stored, until each is answered; asks others whether it
- * may forget theirs; and gives it its reminders. Not thread safe: the instance owns it.
+ * Sends the stored messages of one entity instance until each is answered, runs their reply handlers, and asks other
+ * entities whether their messages can be removed from the inbox. A message whose delivery or reply handler fails pauses
+ * only the messages to the same receiver. Not thread safe: the instance owns it.
  */
 final class MessageRelay {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
     /** What was answered is stored with the next write, or after this time. */
     private static final Duration SETTLES_AFTER = Duration.ofSeconds(1);
-    /** How long a reminder waits that this release cannot read. */
-    private static final Duration UNREADABLE_PAUSE = Duration.ofMinutes(1);
+    /** How often a blocked reminder checks whether its wait is over. */
+    private static final Duration BLOCKED_POLL_INTERVAL = Duration.ofMillis(200);
+    /** An erasure that has not been tried for this long was abandoned. Longer than the longest back-off of a message. */
+    private static final long ERASURE_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
     /** The type of the entities that send for consumers. */
     private static final String FORWARDER = "muster-forwarder";
     /** After so many failures in a row people want to know. */
@@ -47,26 +51,16 @@ final class MessageRelay {
     private final EntityInstance instance;
     private final Activation activation;
     private final Hosting hosting;
-    private final ShardingTallies tallies;
     private final LedgerKeeper keeper;
+    private final ReminderRunner reminders;
     private final EntityName self;
-    /** When the shard's agenda has the entity come, as far as this instance knows. */
-    private long listedMillis = Agenda.NEVER;
     /** Whether it will look again by itself, and when at the latest. */
     private boolean isPlanned;
 
     private long plannedNanos;
-    /** What others may know of messages that are not answered. */
-    private volatile Unanswered unanswered = Unanswered.NONE;
-
-    /**
-     * Messages that are not answered yet.
-     *
-     * @param oldestMicros when the first of them was stored
-     */
-    private record Unanswered(int count, long oldestMicros) {
-        static final Unanswered NONE = new Unanswered(0, 0);
-    }
+    private long lastErasureAttemptNanos;
+    /** Recovery is complete, so the ledger reflects what is stored. */
+    private boolean isRecovered;
 
     /** The answer to a message: a reply, or a failure. */
     record Reaction(
@@ -78,19 +72,17 @@ final class MessageRelay {
     /** Time has passed. */
     record Look(MessageRelay by) {}
 
-    /** The handler of a reminder has thrown, which was the end of the instance that says so. */
-    private record Thrown(Reminder by, long againMillis) {}
-
-    MessageRelay(EntityInstance instance, Activation activation, LocalEntities entities) {
+    MessageRelay(EntityInstance instance, Activation activation, Hosting hosting) {
         this.instance = instance;
         this.activation = activation;
-        this.hosting = entities.hosting();
-        this.tallies = entities.tallies();
+        this.hosting = hosting;
         this.keeper = new LedgerKeeper(
                 hosting.protocol(),
                 hosting.retention(),
                 ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2));
+        this.reminders = new ReminderRunner(instance, activation, hosting, keeper);
         this.self = new EntityName(hosting.typeName(), activation.entityId());
+        this.isRecovered = activation.state == Lifecycle.State.PRESENT;
     }
 
     /** What the entity remembers beside its state. */
@@ -98,17 +90,22 @@ final class MessageRelay {
         return keeper;
     }
 
-    /** Has the entity put on the agenda first, if what is to be written makes that necessary: then it is not forgotten should it leave memory. */
-    void write(Runnable write) {
-        long wakeMillis = keeper.wakeMillis(System.currentTimeMillis());
-        if (wakeMillis < listedMillis) {
-            activation.enter(wakeMillis, () -> {
-                listedMillis = wakeMillis;
-                write.run();
-            });
-        } else {
-            write.run();
-        }
+    ReminderRunner reminders() {
+        return reminders;
+    }
+
+    /** Continues where the previous instance stopped, and makes sure that the entity will be woken for its work. */
+    void recovered() {
+        isRecovered = true;
+        keeper.resume(activation.deliveryProgress().takeRetries(self.id()));
+        publishUnanswered();
+        reminders.restoreWakeup();
+    }
+
+    /** Returns whether there is a message to send or to settle, or a reminder to fire. */
+    boolean hasWorkNow() {
+        Outbox outbox = keeper.outbox();
+        return (outbox != null && outbox.size() > 0) || reminders.isAnyDue();
     }
 
     /** Takes what has come for it. The entity's node has a lease. */
@@ -117,97 +114,65 @@ final class MessageRelay {
             takes(reaction);
         } else if (next instanceof Assurance assurance) {
             takes(assurance);
-        } else if (next instanceof Thrown thrown) {
-            postpone(thrown);
         } else if (next instanceof Look look && looks(look) && !settles()) {
             send();
         }
     }
 
-    /** It is time: sends what waits, and gives the entity one reminder that is due, or says when the next one is. The entity's node has a lease. */
+    /** Sends the pending messages and fires a due reminder. Requires a node lease. */
     void wake() {
         send();
-        long nowMillis = System.currentTimeMillis();
-        Reminders reminders = keeper.reminders();
-        long atMostMillis = Agenda.NEVER;
-        for (Reminder due : reminders == null ? List.<Reminder>of() : reminders.due(nowMillis)) {
-            try {
-                remind(due, hosting.protocol().request(due.request()), nowMillis);
-                return;
-            } catch (NotYet | UnserializableMessage unreadable) {
-                LOG.warn("{} cannot read its reminder [{}] yet: [{}]", self, due.name(), unreadable.getMessage());
-                atMostMillis = nowMillis + UNREADABLE_PAUSE.toMillis();
-            }
-        }
-        rest(atMostMillis, nowMillis);
+        reminders.fireNext();
     }
 
-    private void remind(Reminder due, Object request, long nowMillis) {
-        keeper.takes(due);
-        try {
-            instance.react(
-                    due,
-                    instance.decide(
-                            request.getClass(),
-                            due.trace(),
-                            () -> instance.behavior().receiveAlone(request)));
-        } catch (EntityFailure failure) {
-            if (instance.mayAct()) { // else it is the lease that has failed
-                Thrown thrown = new Thrown(due, System.currentTimeMillis() + Reminders.FAILED_PAUSE.toMillis());
-                activation.tell(thrown);
-                // Once more, as an entity that is down after failures drops it.
-                activation.later(Reminders.FAILED_PAUSE.dividedBy(2), thrown);
-            }
-            throw failure;
-        }
-        if (activation.isWriting()) {
-            activation.wake(); // for the next one, in turn with others
-        } else {
-            rest(nowMillis + Admission.LONG_PAUSE.toMillis(), nowMillis);
-        }
-    }
-
-    /** Stores a later time for a reminder, so that those behind it have their turn, wherever the entity is by then. */
-    private void postpone(Thrown thrown) {
-        Reminders reminders = keeper.reminders();
-        if (reminders != null && reminders.has(thrown.by())) {
-            keeper.postpones(thrown.by(), thrown.againMillis());
-            instance.react(thrown, instance.behavior().remember());
-            if (activation.isWriting()) {
-                activation.wake();
+    /** Backs off from the reply or the reminder whose handler or write has failed. Ignores any other input. */
+    void backOff(@Nullable Object input, Throwable cause) {
+        Outbox outbox = keeper.outbox();
+        if (input instanceof Reminder reminder) {
+            reminders.postpone(reminder, Reminders.FAILED_PAUSE);
+        } else if (input instanceof Reaction reaction && outbox != null) {
+            Outgoing message = outbox.underWay(reaction.number());
+            if (message != null) {
+                failed(outbox, message, cause);
             }
         }
     }
 
-    /** The entity leaves memory: if the agenda would have it come for what is done, it says when there will be something. */
-    void rests() {
-        if (listedMillis != Agenda.NEVER && instance.mayAct()) {
-            rest(Agenda.NEVER, Long.MIN_VALUE);
+    /** Returns a reply in the form in which it is stored while its handler has to wait. */
+    DeferredReaction defer(Reaction reaction) {
+        Outgoing message =
+                Objects.requireNonNull(Objects.requireNonNull(keeper.outbox()).underWay(reaction.number()));
+        Throwable rejection = reaction.failure();
+        return new DeferredReaction(
+                message,
+                rejection == null
+                        ? Answer.success(hosting.courier().encodeReply(message, reaction.reply()))
+                        : Answer.of(Verdict.REJECTED, String.valueOf(rejection.getMessage())));
+    }
+
+    /** Starts the queries and deliveries that can end a wait. */
+    void workToward(MustWait wait) {
+        if (wait.isErasure()) {
+            lastErasureAttemptNanos = System.nanoTime();
         }
+        send();
     }
 
-    /** Nothing is left to do now: says when there will be. Reminders that were due at {@code triedMillis} wait until {@code atMostMillis}. */
-    private void rest(long atMostMillis, long triedMillis) {
-        listedMillis = Math.min(atMostMillis, keeper.nextWakeMillis(System.currentTimeMillis(), triedMillis));
-        activation.next(listedMillis);
-    }
-
-    /** Null if there are none. For any thread. */
-    @Nullable
-    UnansweredMessages unanswered() {
-        Unanswered now = unanswered;
-        Instant oldest = Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(now.oldestMicros()));
-        return now.count() == 0 ? null : new UnansweredMessages(self.id(), now.count(), oldest);
-    }
-
-    private void count(Unanswered now) {
-        tallies.unansweredMessages.add(now.count() - unanswered.count());
-        unanswered = now;
-    }
-
-    /** The instance ends. */
+    /** Hands the delivery progress to the next instance. */
     void close() {
-        count(Unanswered.NONE);
+        if (isRecovered) {
+            activation.deliveryProgress().saveRetries(self.id(), keeper.retryState());
+        }
+    }
+
+    private void publishUnanswered() {
+        Outbox outbox = keeper.outbox();
+        UnansweredMessages unanswered = null;
+        if (outbox != null && outbox.unanswered() > 0) {
+            Instant oldest = Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(outbox.oldest()));
+            unanswered = new UnansweredMessages(self.id(), outbox.unanswered(), oldest);
+        }
+        activation.deliveryProgress().setUnanswered(self.id(), unanswered);
     }
 
     /** Sends what may go now. The entity's node has a lease. */
@@ -221,7 +186,10 @@ final class MessageRelay {
                                 (reply, failure) -> activation.tell(new Reaction(message.number(), reply, failure)));
             }
             plan(outbox);
-            count(outbox.unanswered() == 0 ? Unanswered.NONE : new Unanswered(outbox.unanswered(), outbox.oldest()));
+            publishUnanswered();
+        }
+        if (reminders.resumeBlocked()) {
+            lookAgainIn(BLOCKED_POLL_INTERVAL.toNanos());
         }
         Inbox inbox = keeper.inbox();
         if (inbox != null) {
@@ -230,9 +198,12 @@ final class MessageRelay {
     }
 
     private void ask(Inbox inbox) {
+        if (inbox.isDraining() && System.nanoTime() - lastErasureAttemptNanos > ERASURE_TIMEOUT_NANOS) {
+            inbox.stopDraining();
+        }
         for (Incoming incoming : inbox.toAsk()) {
             hosting.courier()
-                    .isSettled(incoming)
+                    .isSettled(incoming, inbox.isDraining())
                     .whenComplete((isSettled, failure) ->
                             activation.tell(new Assurance(incoming, failure == null && isSettled)));
         }
@@ -243,9 +214,12 @@ final class MessageRelay {
         if (outbox.hasAnswered()) {
             pauseNanos = Math.min(pauseNanos, SETTLES_AFTER.toNanos());
         }
-        if (pauseNanos == Long.MAX_VALUE) {
-            return;
+        if (pauseNanos != Long.MAX_VALUE) {
+            lookAgainIn(pauseNanos);
         }
+    }
+
+    private void lookAgainIn(long pauseNanos) {
         long atNanos = System.nanoTime() + pauseNanos;
         if (!isPlanned || atNanos - plannedNanos < 0) {
             isPlanned = true;
@@ -299,11 +273,13 @@ final class MessageRelay {
         }
         try {
             take(outbox, message, reaction);
-        } catch (NotYet | UnserializableMessage unreadable) { // the message, which another release has sent
+        } catch (EntityFailure failure) {
+            throw failure;
+        } catch (Throwable unreadable) { // Another release has stored the message, or its constructor has thrown.
             instance.unwatch(Result.REFUSED, null);
             failed(outbox, message, unreadable);
         }
-        if (!keeper.isInHand()) {
+        if (!activation.isWriting()) {
             send();
         }
     }
@@ -363,14 +339,17 @@ final class MessageRelay {
 
     private void failed(Outbox outbox, Outgoing message, Throwable failure) {
         int failures = outbox.failed(
-                message, System.nanoTime(), ThreadLocalRandom.current().nextDouble());
+                message,
+                System.nanoTime(),
+                ThreadLocalRandom.current().nextDouble(),
+                ErasureWaits.parse(failure instanceof Overloaded ? failure.getMessage() : null));
         if (failures == FAILURES_TO_LOG) {
             LOG.warn(
-                    "[{}] of {} has not reached {} yet, and is sent again until it does: [{}]",
+                    "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with back-off: [{}]",
                     message.message().name(),
                     self,
                     message.to(),
-                    failure.toString());
+                    Admission.text(failure));
         }
     }
 }

@@ -14,14 +14,11 @@ final class ReleaseGate {
     private ReleaseGate() {}
 
     /**
-     * Checks the ledger entries of one write.
+     * Checks the messages and reminders that a handler created. Those that are only stored again were checked before.
      *
-     * @param requested the messages and reminders that the handler created; those that are only stored again have been checked before
-     * @param written the new ledger entries of the write, which include the reply
-     * @param repliesTo the class of the request whose reply is stored; null if none is
      * @throws NotYet when the write has to wait until the rollout is over
      */
-    static void check(Hosting hosting, List<LedgerEntry> requested, LedgerPart written, @Nullable Class<?> repliesTo) {
+    static void checkRequests(Hosting hosting, List<LedgerEntry> requested) {
         Rollout rollout = hosting.rollout();
         if (!rollout.hasOtherReleases()) {
             return;
@@ -34,7 +31,16 @@ final class ReleaseGate {
                 rollout.requireReadableRequest(type, type, reminder.request());
             }
         }
-        if (repliesTo != null) {
+    }
+
+    /**
+     * Checks the reply among the new ledger entries of a write.
+     *
+     * @param repliesTo the class of the request whose reply is stored; null if none is
+     * @throws NotYet when the write has to wait until the rollout is over
+     */
+    static void checkReply(Hosting hosting, LedgerPart written, @Nullable Class<?> repliesTo) {
+        if (repliesTo != null && hosting.rollout().hasOtherReleases()) {
             written.answers().forEach(answered -> checkReply(hosting, repliesTo, answered.answer()));
             for (LedgerEntry entry : written.entries()) {
                 if (entry instanceof LedgerEntry.Incoming incoming) {

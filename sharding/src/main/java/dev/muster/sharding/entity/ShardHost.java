@@ -1,6 +1,7 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.Remember;
+import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.delivery.Delivery;
 import java.util.Collection;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 public final class ShardHost {
     private final LocalEntities entities;
     private final Lifecycle lifecycle;
+    private final DeliveryProgress deliveryProgress;
     private final long epoch;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
@@ -37,6 +39,7 @@ public final class ShardHost {
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
         this.lifecycle = new Lifecycle(this, entities);
+        this.deliveryProgress = new DeliveryProgress(entities.tallies().unansweredMessages);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
@@ -52,6 +55,15 @@ public final class ShardHost {
 
     Lifecycle lifecycle() {
         return lifecycle;
+    }
+
+    DeliveryProgress deliveryProgress() {
+        return deliveryProgress;
+    }
+
+    /** Returns the entities with unanswered stored messages, whether or not they are in memory. */
+    public Collection<UnansweredMessages> unanswered() {
+        return deliveryProgress.unanswered();
     }
 
     public long epoch() {
@@ -133,6 +145,7 @@ public final class ShardHost {
         activations.values().forEach(activation -> activation.tell(LifecycleCommand.END));
         sayIfEnded();
         ended.join();
+        deliveryProgress.clear();
     }
 
     /** Whether the shard has stopped, so that its entities must do nothing more. */

@@ -4,6 +4,7 @@ import dev.muster.sharding.delivery.Delivery;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,10 @@ final class Stash {
             requests--;
         }
         return next;
+    }
+
+    boolean anyMatch(Predicate<Object> condition) {
+        return held.stream().anyMatch(condition);
     }
 
     /** How many requests of others wait. */

@@ -2,6 +2,7 @@ package dev.muster.sharding.entity;
 
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LedgerKeeper;
+import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Rollout;
@@ -20,6 +21,7 @@ final class WriteEncoding {
      * What writes the effect; null if it is no write.
      *
      * @throws NotYet when not all members could read what would be stored
+     * @throws MustWait when stored messages have to be delivered first
      */
     static Storage.@Nullable Write of(Output effect, Hosting hosting, EntityInstance instance, Storage storage) {
         TypeProtocol protocol = hosting.protocol();
@@ -30,33 +32,25 @@ final class WriteEncoding {
             if (!events.equals(persist.events())) {
                 behavior.correctEvents(events);
             }
-            return storage.persist(events, news(hosting, instance));
+            return storage.persist(events, () -> news(hosting, instance));
         }
         if (effect instanceof Output.Save save) {
             Object state = rollout.stateAsRead(protocol, save.state());
             if (!state.equals(save.state())) {
                 behavior.correctState(state);
             }
-            return storage.save(state, all(hosting, instance));
+            return storage.save(state, () -> all(hosting, instance));
         }
         if (effect instanceof Output.Remember) {
             return protocol.isDurable()
-                    ? storage.save(behavior.state(), all(hosting, instance))
-                    : storage.persist(List.of(), news(hosting, instance));
+                    ? storage.save(behavior.state(), () -> all(hosting, instance))
+                    : storage.persist(List.of(), () -> news(hosting, instance));
         }
-        if (effect instanceof Output.Forget) {
-            requireSettled(instance);
+        LedgerKeeper keeper = instance.keeper();
+        if (effect instanceof Output.Forget && keeper != null) {
+            keeper.requireErasable();
         }
         return null;
-    }
-
-    /** An entity that is erased sends nothing more, and does not know any more what it has handled. */
-    private static void requireSettled(EntityInstance instance) {
-        LedgerKeeper keeper = instance.keeper();
-        String hindrance = keeper == null ? null : keeper.hindrance();
-        if (hindrance != null) {
-            throw NotYet.before(hindrance);
-        }
     }
 
     /** What else is to be remembered from this write on. */
@@ -71,9 +65,14 @@ final class WriteEncoding {
         if (keeper == null) {
             return LedgerPart.NOTHING;
         }
+        ReleaseGate.checkRequests(hosting, behavior.wanted());
         LedgerPart part = keeper.begin(
-                behavior, hosting.references().now(), hosting.abilities().includeMessages(), trace);
-        ReleaseGate.check(hosting, behavior.wanted(), part, keeper.repliesTo());
+                behavior,
+                hosting.references().now(),
+                hosting.abilities().includeMessages(),
+                instance.isHandlingCaller(),
+                trace);
+        ReleaseGate.checkReply(hosting, part, keeper.repliesTo());
         return part;
     }
 

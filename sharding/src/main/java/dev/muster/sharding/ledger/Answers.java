@@ -53,12 +53,17 @@ public final class Answers {
         Answered before = answers.remove(answered.key().text());
         bytes += answered.size() - (before == null ? 0 : before.size());
         answers.put(answered.key().text(), answered);
-        long keptFromMillis = answered.atMillis() - retention.longest().toMillis();
-        while (oldest().atMillis() < keptFromMillis) {
-            forget(oldest());
-        }
+        expire(answered.atMillis());
         while (isTooMuch()) {
             forget(leastNeeded());
+        }
+    }
+
+    /** Drops the replies whose retention time has passed. */
+    void expire(long nowMillis) {
+        long keptFromMillis = nowMillis - retention.longest().toMillis();
+        while (!answers.isEmpty() && oldest().atMillis() < keptFromMillis) {
+            forget(oldest());
         }
     }
 

@@ -34,7 +34,12 @@ public final class Inbox {
     /** So many senders may have a token. Others get a new one. */
     private static final int MOST_DOUBTED = 1000;
 
-    private int most;
+    private final int most;
+    /** The entity is waiting to be erased, so all senders are asked. */
+    private boolean isDraining;
+    /** Senders of messages with a lower number are asked even if there is room, as their replies have expired. */
+    private long expiredBefore;
+
     private final Map<Origin, Incoming> last = new LinkedHashMap<>();
     private final Set<Origin> asked = new HashSet<>();
     /** Forgotten, which is not stored yet. */
@@ -118,9 +123,9 @@ public final class Inbox {
     /** Those whose senders are to be asked now whether they are settled. */
     public List<Incoming> toAsk() {
         List<Incoming> toAsk = new ArrayList<>();
-        int tooMany = last.size() - (bytes > Retention.MOST_BYTES ? 1 : most);
+        int tooMany = last.size() - (isDraining ? 0 : bytes > Retention.MOST_BYTES ? 1 : most);
         for (Incoming next : last.values()) {
-            if (tooMany <= 0 || asked.size() >= MOST_ASKED) {
+            if ((tooMany <= 0 && next.number() >= expiredBefore) || asked.size() >= MOST_ASKED) {
                 break;
             }
             tooMany--;
@@ -133,8 +138,23 @@ public final class Inbox {
 
     /** The entity is to be erased: asks all senders, as nobody would know afterwards what was handled. False while there are some. */
     boolean empties() {
-        most = 0;
+        isDraining = true;
         return last.isEmpty();
+    }
+
+    /** Returns whether an erasure is waiting for this inbox to become empty. */
+    public boolean isDraining() {
+        return isDraining;
+    }
+
+    /** Goes back to remembering senders, as no erasure is waiting anymore. */
+    public void stopDraining() {
+        isDraining = false;
+    }
+
+    /** Marks the replies to older messages as expired. They are dropped once their senders have confirmed them. */
+    void expireBefore(long micros) {
+        expiredBefore = micros;
     }
 
     /** A sender that was asked has answered, or has not. */

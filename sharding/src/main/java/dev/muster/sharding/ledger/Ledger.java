@@ -15,6 +15,8 @@ import dev.muster.sharding.ledger.LedgerEntry.Settled;
 import dev.muster.sharding.ledger.LedgerEntry.Unneeded;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,8 +98,14 @@ public final class Ledger {
 
     /** Why the entity cannot be erased yet, as a clause; null if it can be. */
     public @Nullable String hindrance() {
-        if (outbox != null && outbox.unanswered() > 0) {
-            return "it has " + outbox.unanswered() + " messages to others that are not answered yet";
+        return hindrance(0);
+    }
+
+    /** As {@link #hindrance()}, but does not count the outgoing message that is being handled. */
+    public @Nullable String hindrance(long handledNumber) {
+        int unanswered = outbox == null ? 0 : outbox.unansweredExcept(handledNumber);
+        if (unanswered > 0) {
+            return "it has " + unanswered + " messages to others that are not answered yet";
         }
         return inbox == null || inbox.empties()
                 ? null
@@ -145,6 +153,35 @@ public final class Ledger {
             }
         }
         return new LedgerPart(0, answered, entries);
+    }
+
+    /** Drops the replies whose retention time has passed. */
+    public void expire(long nowMillis) {
+        if (answers != null) {
+            answers.expire(nowMillis);
+        }
+        if (inbox != null) {
+            inbox.expireBefore(TimeUnit.MILLISECONDS.toMicros(
+                    nowMillis - retention.longest().toMillis()));
+        }
+    }
+
+    /** Returns what the next instance of the entity needs beyond the stored entries. */
+    public RetryState retryState() {
+        return new RetryState(
+                outbox == null ? List.of() : outbox.answeredNumbers(),
+                outbox == null ? List.of() : outbox.failedMessages(),
+                reminders == null ? Map.of() : reminders.postponed());
+    }
+
+    /** Applies the retry state of the previous instance, after recovery. */
+    public void resume(RetryState previous) {
+        if (outbox != null) {
+            outbox.resume(previous);
+        }
+        if (reminders != null) {
+            previous.postponedReminders().forEach(reminders::retryAt);
+        }
     }
 
     /** What {@link #next} has returned is stored. */

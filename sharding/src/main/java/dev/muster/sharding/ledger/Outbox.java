@@ -6,8 +6,10 @@ import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.ledger.LedgerEntry.Life;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Settled;
+import dev.muster.sharding.ledger.RetryState.FailedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +44,11 @@ public final class Outbox {
     /** So many are under way at a time. */
     private static final int MOST_UNDER_WAY = 256;
 
+    /** Work that is exempt from the limit is throttled once the outbox is this many times over it. */
+    private static final int OVERFLOW_FACTOR = 4;
+
+    private static final long OVERFLOW_INTERVAL_MILLIS = 1000;
+
     private static final long FIRST_PAUSE_NANOS = 100_000_000;
     private static final long LONGEST_PAUSE_NANOS = 60_000_000_000L;
     private static final int MOST_DOUBLINGS = 10;
@@ -58,6 +65,8 @@ public final class Outbox {
 
     private int underWay;
     private long bytes;
+    /** When the next write may exceed the overflow limit. Every reply resets this. */
+    private long nextOverflowMillis;
     /** Answered, which is not stored yet. */
     private final Set<Long> answered = new TreeSet<>();
 
@@ -68,6 +77,8 @@ public final class Outbox {
         private int failures;
         private long notBeforeNanos;
         private long token;
+        /** The {@link ErasureWaits} probes in the last failure. */
+        private List<Long> probes = List.of();
     }
 
     /** An empty one, for so many messages. */
@@ -98,11 +109,30 @@ public final class Outbox {
         return 100L + message.message().cbor().size();
     }
 
-    /** Whether the entity may have these, too. A first write's it may have however large they are. */
+    /** Returns whether a caller's request may add these messages. An empty outbox accepts messages of any size. */
     public boolean hasRoomFor(List<Outgoing> more) {
+        return fits(more, 1);
+    }
+
+    /**
+     * Returns whether a stored message, reminder, timer or pipe may add these messages. Such work can be what empties
+     * another outbox, so it is never stopped. Far beyond the limit it is throttled to one write per reply received, or
+     * one per second.
+     */
+    public boolean acceptsOverflow(List<Outgoing> more, long nowMillis) {
+        return fits(more, OVERFLOW_FACTOR) || nowMillis >= nextOverflowMillis;
+    }
+
+    /** Records a write that {@link #acceptsOverflow} has allowed. */
+    public void overflowed(long nowMillis) {
+        nextOverflowMillis = nowMillis + OVERFLOW_INTERVAL_MILLIS;
+    }
+
+    private boolean fits(List<Outgoing> more, int factor) {
+        long maxMessages = (long) most * factor;
         return unanswered() == 0
-                || (unanswered() + more.size() <= most
-                        && bytes + more.stream().mapToLong(Outbox::bytesOf).sum() <= (long) MOST_BYTES * most / MOST);
+                || (unanswered() + more.size() <= maxMessages
+                        && bytes + more.stream().mapToLong(Outbox::bytesOf).sum() <= MOST_BYTES * maxMessages / MOST);
     }
 
     private void add(Outgoing message) {
@@ -124,6 +154,8 @@ public final class Outbox {
         stop(line);
         line.failures = 0;
         line.token = 0;
+        line.probes = List.of();
+        nextOverflowMillis = 0;
         if (line.waiting.isEmpty()) {
             lines.remove(message.to());
         } else {
@@ -197,6 +229,11 @@ public final class Outbox {
      * @return how often it has failed
      */
     public int failed(Outgoing message, long nowNanos, double chance) {
+        return failed(message, nowNanos, chance, List.of());
+    }
+
+    /** As {@link #failed(Outgoing, long, double)}, for a failure that may carry {@link ErasureWaits} probes. */
+    public int failed(Outgoing message, long nowNanos, double chance, List<Long> probes) {
         Line line = lines.get(message.to());
         if (line == null) {
             return 0;
@@ -204,6 +241,7 @@ public final class Outbox {
         stop(line);
         long pause = Math.min(LONGEST_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(line.failures, MOST_DOUBLINGS));
         line.failures++;
+        line.probes = probes;
         line.notBeforeNanos = nowNanos + (long) (pause * (0.75 + chance / 2));
         paused.add(line);
         return line.failures;
@@ -212,6 +250,50 @@ public final class Outbox {
     /** In how many nanoseconds the next message is to go that has failed; {@link Long#MAX_VALUE} if there is none. */
     public long nextInNanos(long nowNanos) {
         return paused.isEmpty() ? Long.MAX_VALUE : Math.max(0, paused.element().notBeforeNanos - nowNanos);
+    }
+
+    /** Returns whether a message other than {@code ignored} waits for an erasure that waits for this entity. */
+    public boolean isInErasureCycle(long ignored) {
+        return lines.values().stream()
+                .anyMatch(line -> line.probes.contains(life.life())
+                        && (line.waiting.size() > 1 || line.waiting.getFirst().number() != ignored));
+    }
+
+    /** Returns the {@link ErasureWaits} probes to append when this outbox delays an erasure. */
+    public String erasureProbes() {
+        return ErasureWaits.suffix(life.life(), lines.values().stream().flatMap(line -> line.probes.stream()));
+    }
+
+    List<Long> answeredNumbers() {
+        return List.copyOf(answered);
+    }
+
+    List<FailedMessage> failedMessages() {
+        return lines.values().stream()
+                .filter(line -> line.failures > 0)
+                .map(line -> new FailedMessage(line.waiting.getFirst().number(), line.failures, line.notBeforeNanos))
+                .sorted(Comparator.comparingLong(FailedMessage::number))
+                .toList();
+    }
+
+    /** Continues where the previous instance of the entity stopped. Call this before the first {@link #take}. */
+    void resume(RetryState previous) {
+        for (long number : previous.answered()) {
+            Outgoing message = open.get(number);
+            if (message != null) {
+                answered(message);
+            }
+        }
+        for (FailedMessage failed : previous.failedMessages()) {
+            Outgoing message = open.get(failed.number());
+            Line line = message == null ? null : lines.get(message.to());
+            if (line != null) {
+                stop(line);
+                line.failures = failed.failures();
+                line.notBeforeNanos = failed.notBeforeNanos();
+                paused.add(line);
+            }
+        }
     }
 
     /** What is to be stored of the answers. */
@@ -230,7 +312,7 @@ public final class Outbox {
     }
 
     /** The life that its messages have; 0 if it has had none. */
-    long life() {
+    public long life() {
         return life.life();
     }
 
@@ -247,6 +329,11 @@ public final class Outbox {
     /** How many have no answer yet. */
     public int unanswered() {
         return open.size() - answered.size();
+    }
+
+    /** Returns the number of unanswered messages, not counting the one with this number. */
+    int unansweredExcept(long number) {
+        return unanswered() - (open.containsKey(number) && !answered.contains(number) ? 1 : 0);
     }
 
     /** How many are not settled. */

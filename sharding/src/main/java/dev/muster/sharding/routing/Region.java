@@ -11,7 +11,6 @@ import dev.muster.sharding.asks.PendingAsk;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.entity.LocalEntities;
 import dev.muster.sharding.hotkeys.HotKeysFeed;
@@ -24,7 +23,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -132,9 +130,7 @@ public final class Region implements AskTarget {
     /** The entities of this node whose stored messages wait for their answers, first the one that has waited longest. */
     public List<UnansweredMessages> unanswered() {
         return paths.stream()
-                .flatMap(path -> path.activations().stream())
-                .map(Activation::unanswered)
-                .filter(Objects::nonNull)
+                .flatMap(path -> path.unanswered().stream())
                 .sorted(Comparator.comparing(UnansweredMessages::oldest))
                 .limit(MOST_UNANSWERED)
                 .toList();

@@ -3,6 +3,7 @@ package dev.muster.sharding.routing;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.ShardView;
+import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.Activation;
@@ -86,9 +87,9 @@ final class ShardPath implements RouteOutput.Handler {
     }
 
     /** Its entities in the memory of this node. */
-    Collection<Activation> activations() {
+    Collection<UnansweredMessages> unanswered() {
         ShardHost own = host;
-        return own == null ? List.of() : own.activations();
+        return own == null ? List.of() : own.unanswered();
     }
 
     ShardId shard() {

@@ -232,6 +232,19 @@ public final class ShardingNode implements Incoming, Abilities {
         return regions.get(typeName);
     }
 
+    /** Returns whether any member hosts an entity type. */
+    boolean isHostedByAnyMember(String typeName) {
+        if (regions.containsKey(typeName)) {
+            return true;
+        }
+        for (Member member : cluster.state().getMembers()) {
+            if (TypeRoles.read(member.getRoles()).containsKey(typeName)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** A shard as this node sees it; none when it has no such type or shard. */
     Optional<ShardPath> path(String typeName, int shard) {
         Region region = regions.get(typeName);

@@ -4,8 +4,10 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.asks.PendingAsk;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.DeliveryKey;
 import dev.muster.sharding.delivery.EntityName;
@@ -47,15 +49,27 @@ public final class StoredMessages implements Courier {
     }
 
     @Override
-    public CompletionStage<Boolean> isSettled(Incoming message) {
+    public CompletionStage<Boolean> isSettled(Incoming message, boolean isForErasure) {
         EntityName sender = message.origin().sender();
         SettledKey key = new SettledKey(message.origin().life(), message.number());
         try {
             return ask(sender, SettledKey.NO_REQUEST, key, SettledKey.class, TraceContext.NONE)
                     .handle((reply, failure) -> failure instanceof RequestForgotten);
         } catch (NotYet unknown) {
-            return CompletableFuture.completedFuture(false);
+            return CompletableFuture.completedFuture(isForErasure && !node.isHostedByAnyMember(sender.type()));
         }
+    }
+
+    @Override
+    public Cbor encodeReply(Outgoing message, @Nullable Object reply) {
+        TypeProtocol protocol = region(message.to()).protocol();
+        return protocol.reply(protocol.requestClass(message.message()), reply);
+    }
+
+    @Override
+    public @Nullable Object decodeReply(Outgoing message, Cbor reply) {
+        TypeProtocol protocol = region(message.to()).protocol();
+        return protocol.reply(protocol.requestClass(message.message()), reply);
     }
 
     @Override

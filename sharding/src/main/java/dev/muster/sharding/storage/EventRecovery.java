@@ -5,6 +5,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.codec.StateForm;
 import dev.muster.sharding.codec.StateForm.Use;
+import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.storage.RecoveryPlan.Found;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,13 +47,15 @@ final class EventRecovery {
     /** With which sequence number the entity's life before this one has ended; 0 if it had none, or that does not matter. */
     private long formerEnd;
 
-    private int eventsSinceSnapshot;
+    private final SnapshotInterval sinceSnapshot = new SnapshotInterval();
+    private EventCount eventCount;
 
     EventRecovery(EventStorage storage, TypeStorage type, Storage.Instance host, ActorRef ownerActor) {
         this.storage = storage;
         this.type = type;
         this.host = host;
         this.ownerActor = ownerActor;
+        this.eventCount = new EventCount(type.snapshots().keptEvents(), 0);
     }
 
     /** Has a journal actor started for it. */
@@ -98,7 +101,10 @@ final class EventRecovery {
     boolean isPlanned() {
         plan = RecoveryPlan.of(found, isSecond);
         replayedTo = plan.startsAfter();
-        eventsSinceSnapshot = 0;
+        Found start = plan.start();
+        eventCount = EventCount.restore(
+                type.snapshots().keptEvents(), replayedTo, start == null ? LedgerPart.NOTHING : start.ledger());
+        sinceSnapshot.reset();
         isLong |= plan.othersTo() - replayedTo >= MANY;
         if (isLong && isHurried) {
             storage.breakOff();
@@ -111,9 +117,13 @@ final class EventRecovery {
         return plan;
     }
 
-    /** How many events were replayed since the snapshot. */
-    int eventsSinceSnapshot() {
-        return eventsSinceSnapshot;
+    /** What was replayed since the snapshot. */
+    SnapshotInterval sinceSnapshot() {
+        return sinceSnapshot;
+    }
+
+    EventCount eventCount() {
+        return eventCount;
     }
 
     void restore(Object state) {
@@ -121,7 +131,7 @@ final class EventRecovery {
         host.behavior().restore(state);
         Found start = plan.start();
         if (start != null) {
-            host.remember(start.ledger());
+            host.remember(EventCount.removeFrom(start.ledger()));
         }
     }
 
@@ -133,16 +143,17 @@ final class EventRecovery {
             host.remember(ledger.part());
         }
         replayedTo = sequenceNr;
-        eventsSinceSnapshot++;
+        sinceSnapshot.count(stored);
+        eventCount.add(sequenceNr, stored instanceof StoredEvent);
     }
 
     /** The present state as a snapshot, if there were so many events since the last one. */
     @Nullable
     StoredState snapshotAfter(int events) {
-        if (eventsSinceSnapshot < events) {
+        if (!sinceSnapshot.isOver(events, 0)) {
             return null;
         }
-        eventsSinceSnapshot = 0;
+        sinceSnapshot.reset();
         return storage.snapshotOf(host);
     }
 
@@ -156,8 +167,9 @@ final class EventRecovery {
     boolean goesOnAfter(long sequenceNr) {
         if (Lives.hasEnded(replayedTo, sequenceNr)) {
             formerEnd = sequenceNr;
+            eventCount = new EventCount(type.snapshots().keptEvents(), sequenceNr);
             replayedTo = sequenceNr;
-            eventsSinceSnapshot = 0;
+            sinceSnapshot.reset();
             restoreInitial();
             host.keeping().livesAgain(host.behavior().now());
         }

@@ -1,13 +1,13 @@
 package dev.muster.sharding.storage;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.ledger.LedgerPart;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.PoisonPill;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ final class EventStorage implements Storage {
     private volatile boolean isClosed;
     private volatile @Nullable EventRecovery recovery;
     /** Set by the journal actor after replay, and counted by the activation from then on. */
-    private int eventsSinceSnapshot;
+    private SnapshotInterval sinceSnapshot = new SnapshotInterval();
     /** Where snapshots of the present form are. */
     private SnapshotPlace place = SnapshotPlace.FIRST;
     /** Whether the other place has some. */
@@ -54,7 +54,7 @@ final class EventStorage implements Storage {
     }
 
     @Override
-    public Write persist(List<Object> events, LedgerPart news) {
+    public Write persist(List<Object> events, Supplier<LedgerPart> ledger) {
         List<Envelope> stored = new ArrayList<>(events.size() + 1);
         int bytes = 0;
         for (Object event : events) {
@@ -62,11 +62,12 @@ final class EventStorage implements Storage {
             bytes += encoded.cbor().size();
             stored.add(new StoredEvent(type.protocol().name(), encoded));
         }
+        LedgerPart news = ledger.get();
         if (!news.isEmpty()) {
             stored.add(new StoredLedger(news));
         }
         return new Write(bytes, () -> {
-            eventsSinceSnapshot += stored.size();
+            stored.forEach(sinceSnapshot::count);
             say(new JournalActor.Write(stored));
         });
     }
@@ -74,10 +75,10 @@ final class EventStorage implements Storage {
     @Override
     public void settled(Instance host) {
         LedgerKeeper keeper = host.keeper();
-        if (eventsSinceSnapshot < Math.max(snapshotEvery(), keeper == null ? 0 : keeper.size())) {
+        if (!sinceSnapshot.isOver(snapshotEvery(), keeper == null ? 0 : keeper.size())) {
             return;
         }
-        eventsSinceSnapshot = 0;
+        sinceSnapshot.reset();
         StoredState snapshot = snapshotOf(host);
         if (snapshot != null) {
             say(snapshot);
@@ -164,7 +165,7 @@ final class EventStorage implements Storage {
         try {
             return new StoredState(
                     type.protocol().state(host.behavior().state()), keeper == null ? LedgerPart.NOTHING : keeper.all());
-        } catch (UnserializableMessage unserializable) {
+        } catch (Throwable unserializable) { // The accessors of a record are user code.
             LOG.warn("[{}] goes on without a snapshot: [{}]", entity.label(), unserializable.getMessage());
             return null;
         }
@@ -182,8 +183,8 @@ final class EventStorage implements Storage {
     }
 
     /** The behavior has what is stored. */
-    void recovered(int events) {
-        eventsSinceSnapshot = events;
+    void recovered(SnapshotInterval replayed) {
+        sinceSnapshot = replayed;
         report(Result.DONE, null);
     }
 
@@ -195,13 +196,13 @@ final class EventStorage implements Storage {
     }
 
     /**
-     * Up to which sequence number events are to be deleted, now that a snapshot at {@code sequenceNr} is stored; 0 for none. The more events are
+     * Up to which sequence number events are to be deleted, now that a snapshot has made those up to {@code deletableTo} dispensable; 0 for none. The more events are
      * kept, the longer a journal may take to find the first of them, so they are deleted in steps of a tenth of the number kept. While two releases
      * serve all stay, as the other one may have to make its state of them.
      */
-    long forget(long sequenceNr) {
+    long forget(long deletableTo) {
         long kept = type.snapshots().keptEvents();
-        long to = Lives.within(sequenceNr - kept);
+        long to = Lives.within(deletableTo);
         if (to <= 0 || to - forgottenTo < kept / 10 || type.rollout().isUnderWay()) {
             return 0;
         }

@@ -54,6 +54,10 @@ public final class JournalActor extends AbstractPersistentActor {
     /** The sequence number of the last snapshot that this actor has asked to save. */
     private long savedTo;
 
+    /** Up to which sequence number that snapshot allows events to be deleted. */
+    private long deletableTo;
+
+    private EventCount eventCount;
     private int unwritten;
     private boolean isAnswered;
     /** With which sequence number the entity's life ends, if it is being erased. */
@@ -80,6 +84,7 @@ public final class JournalActor extends AbstractPersistentActor {
     private JournalActor(Open open) {
         this.storage = open.storage();
         this.recovery = open.recovery();
+        this.eventCount = open.recovery().eventCount();
     }
 
     public static Props props(Open open) {
@@ -132,7 +137,7 @@ public final class JournalActor extends AbstractPersistentActor {
                 leave();
                 return null;
             }
-        } catch (RuntimeException thrown) { // by the user's upcastState
+        } catch (Throwable thrown) { // by the user's upcastState
             return new LoadSnapshotFailed(thrown);
         }
         storage.planned(begun.plan());
@@ -236,7 +241,12 @@ public final class JournalActor extends AbstractPersistentActor {
     private void replay(Envelope event) {
         EventRecovery present = underWay();
         if (present.goesOnAfter(lastSequenceNr() - 1)) {
-            present.replay(event, lastSequenceNr());
+            try {
+                present.replay(event, lastSequenceNr());
+            } catch (Error thrown) { // Pekko would end the process for a LinkageError or a StackOverflowError in apply.
+                throw new IllegalStateException("replaying event " + lastSequenceNr() + " failed: " + thrown, thrown);
+            }
+            eventCount = present.eventCount();
             save(present.snapshotOnTheWay());
         } else {
             leave();
@@ -250,11 +260,12 @@ public final class JournalActor extends AbstractPersistentActor {
             return;
         }
         recovery = null;
+        eventCount = completed.eventCount();
         deleteAllSnapshots(completed.formerSnapshotsTo());
         boolean isFromOwn = completed.plan().isFromOwn() && !storage.isElsewhere();
         StoredState due = completed.snapshotAfter(storage.isElsewhere() ? 0 : storage.snapshotEvery());
         isAnswered = true;
-        storage.recovered(completed.eventsSinceSnapshot());
+        storage.recovered(completed.sinceSnapshot());
         save(due);
         if (isFromOwn) {
             dropForeignSnapshots();
@@ -275,6 +286,7 @@ public final class JournalActor extends AbstractPersistentActor {
     }
 
     private void written(Envelope event) {
+        eventCount.add(lastSequenceNr(), event instanceof StoredEvent);
         unwritten--;
         if (unwritten == 0) {
             answer(Result.DONE, null);
@@ -331,11 +343,15 @@ public final class JournalActor extends AbstractPersistentActor {
             deleteSnapshots(upTo(savedTo - 1));
         }
         savedTo = lastSequenceNr();
+        deletableTo = eventCount.deletableTo();
         if (!recoveryRunning()) {
             storage.choosePlace();
         }
         SnapshotMetadata metadata = new SnapshotMetadata(snapshotterId(), savedTo, 0).withMetadata(storage.mark());
-        snapshotStore().tell(new SaveSnapshot(metadata, state), getSelf());
+        snapshotStore()
+                .tell(
+                        new SaveSnapshot(metadata, new StoredState(state.state(), eventCount.addTo(state.ledger()))),
+                        getSelf());
     }
 
     private void dropWhatIsOlder(SaveSnapshotSuccess saved) {
@@ -346,7 +362,7 @@ public final class JournalActor extends AbstractPersistentActor {
         deleteSnapshots(upTo(sequenceNr - 1));
         dropForeignSnapshots();
         boolean isForAll = saved.metadata().persistenceId().equals(persistenceId());
-        long forgotten = isForAll ? storage.forget(sequenceNr) : 0;
+        long forgotten = isForAll ? storage.forget(deletableTo) : 0;
         if (forgotten > 0) {
             deleteMessages(forgotten);
         }

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +48,9 @@ final class StateStorage implements Storage {
     }
 
     @Override
-    public Write save(Object state, LedgerPart ledger) {
+    public Write save(Object state, Supplier<LedgerPart> ledger) {
         Encoded encoded = type.rollout().state(type.protocol(), state);
-        StoredState stored = new StoredState(type.rollout().isUnderWay() ? kept.in(encoded) : encoded, ledger);
+        StoredState stored = new StoredState(type.rollout().isUnderWay() ? kept.in(encoded) : encoded, ledger.get());
         return new Write(stored.state().cbor().size(), () -> {
             revision++;
             report(answered(store.upsertObject(persistenceId, revision, stored, ""), LONGEST_WRITE));

@@ -6,6 +6,7 @@ import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.ledger.LedgerPart;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,12 +85,12 @@ public interface Storage {
     }
 
     /**
-     * Encodes events. What is returned writes them and {@code news}, all or none.
+     * Encodes events. What is returned writes them and {@code news}, all or none. The supplier may run the reply function, so it is called last.
      *
      * @throws NotYet when not all members could read them; nothing has changed
      * @throws UnserializableMessage when they cannot be encoded
      */
-    default Write persist(List<Object> events, LedgerPart news) {
+    default Write persist(List<Object> events, Supplier<LedgerPart> news) {
         throw new AssertionError("an entity without events wrote " + events.size());
     }
 
@@ -99,7 +100,7 @@ public interface Storage {
      * @throws NotYet when not all members could read it; nothing has changed
      * @throws UnserializableMessage when it cannot be encoded
      */
-    default Write save(Object state, LedgerPart ledger) {
+    default Write save(Object state, Supplier<LedgerPart> ledger) {
         throw new AssertionError("an entity without a state of its own saved a " + state.getClass());
     }
 

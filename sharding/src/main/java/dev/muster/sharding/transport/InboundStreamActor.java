@@ -79,13 +79,13 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         }
 
         @Override
-        public void request(int shard, long epoch, Delivery delivery, long ask) {
+        public void request(int shard, long epoch, Delivery delivery, long ask, long timeoutMillis) {
             TypeProtocol protocol = network.protocols().find(delivery.entityType());
             if (protocol == null) {
                 unknownType(delivery, ask);
                 return;
             }
-            ReplyTo replyTo = ask == ItemFrames.TOLD ? told : asked(ask, protocol);
+            ReplyTo replyTo = ask == ItemFrames.TOLD ? told : asked(ask, timeoutMillis, protocol);
             Delivery answerable = delivery.from(replyTo);
             handOn(() -> inbound.incoming().request(from, shard, epoch, answerable));
         }
@@ -118,8 +118,8 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             network.tallies().unknownItems.increment();
         }
 
-        private ReplyTo asked(long ask, TypeProtocol protocol) {
-            return new RemoteAsk(back(), ask, protocol, network.protocols());
+        private ReplyTo asked(long ask, long timeoutMillis, TypeProtocol protocol) {
+            return new RemoteAsk(back(), ask, timeoutMillis, protocol, network.protocols());
         }
 
         private OutboundStream back() {

@@ -56,8 +56,13 @@ public final class ItemFrames {
 
     /** Takes what was read; a request still needs someone to answer to. */
     public interface Handler {
-        /** A request; {@code ask} is the number that the answer must have, 0 when none is wanted. */
-        void request(int shard, long epoch, Delivery delivery, long ask);
+        /**
+         * Receives a request.
+         *
+         * @param ask the number that the reply must have, or 0 for a tell
+         * @param timeoutMillis how much longer the caller waits, or -1 if the sender did not include that
+         */
+        void request(int shard, long epoch, Delivery delivery, long ask, long timeoutMillis);
 
         void reply(Item.Reply reply);
 
@@ -89,7 +94,7 @@ public final class ItemFrames {
                     .varint(delivery.replyTo().number());
             WireFields.write(delivery.encoded(protocols), out);
             write(delivery.key(), out);
-            writeTrace(delivery, out);
+            writeOptionalFields(delivery, out);
         } else if (item instanceof Item.Reply reply) {
             out.varint(reply.ask());
             WireFields.write(reply.answer(), out);
@@ -105,6 +110,16 @@ public final class ItemFrames {
             writeTrace(delivery, out);
         }
         return new Cbor(out.toBytes());
+    }
+
+    /** Writes the trace and, for an ask, the remaining timeout. Earlier releases skip the fields they do not know. */
+    private static void writeOptionalFields(Delivery delivery, FrameWriter out) {
+        long remainingMillis = delivery.replyTo().remainingMillis();
+        if (remainingMillis < 0) {
+            writeTrace(delivery, out);
+        } else {
+            out.string(delivery.trace()).varint(remainingMillis);
+        }
     }
 
     /** The last field, and only of a request that is in a trace: releases that do not know it pass over it. */
@@ -231,8 +246,10 @@ public final class ItemFrames {
         Encoded request = WireFields.encoded(in);
         DeliveryKey key = readKey(kind, in);
         String trace = readTrace(in, end);
+        long timeoutMillis = in.isBefore(end) ? in.varintAtMost(Integer.MAX_VALUE) : -1;
         in.leave(end);
-        handler.request(shard, epoch, new Delivery(entityType, entityId, request, ReplyTo.NOBODY, key, trace), ask);
+        Delivery delivery = new Delivery(entityType, entityId, request, ReplyTo.NOBODY, key, trace);
+        handler.request(shard, epoch, delivery, ask, timeoutMillis);
     }
 
     private static Item.Returned readReturned(FrameReader in, int end) {

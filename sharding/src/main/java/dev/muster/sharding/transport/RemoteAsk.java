@@ -7,6 +7,7 @@ import dev.muster.sharding.delivery.Answer;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
 import dev.muster.sharding.delivery.Verdict;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -14,12 +15,19 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteAsk implements ReplyTo {
     private final OutboundStream back;
     private final long number;
+    private final long timeoutMillis;
+    private final long arrivedNanos = System.nanoTime();
     private final TypeProtocol protocol;
     private final Protocols protocols;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
-    /** An ask of the node at the end of the stream {@code back}, which has that number there. */
-    public RemoteAsk(OutboundStream back, long number, TypeProtocol protocol, Protocols protocols) {
+    /**
+     * An ask of the node at the end of the stream {@code back}, which has that number there.
+     *
+     * @param timeoutMillis how much longer the caller was going to wait when the request left; negative if unknown
+     */
+    public RemoteAsk(OutboundStream back, long number, long timeoutMillis, TypeProtocol protocol, Protocols protocols) {
+        this.timeoutMillis = timeoutMillis;
         this.back = back;
         this.number = number;
         this.protocol = protocol;
@@ -34,6 +42,12 @@ public final class RemoteAsk implements ReplyTo {
     @Override
     public void isSentTo(NodeId node) {
         throw new AssertionError("the ask of " + back.receiver().node() + " is sent on to " + node);
+    }
+
+    @Override
+    public long remainingMillis() {
+        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - arrivedNanos);
+        return timeoutMillis < 0 ? timeoutMillis : Math.max(0, timeoutMillis - waitedMillis);
     }
 
     @Override

@@ -125,6 +125,46 @@ class LedgerTest {
                 .isTrue();
     }
 
+    @Test
+    void far_beyond_the_limit_internal_work_is_throttled_but_never_stopped() {
+        Ledger ledger = new Ledger(Retention.DEFAULT, 1);
+        ledger.add(new LedgerPart(0, List.of(), List.of(outgoing(1, 1), outgoing(2, 4 * Outbox.MOST_BYTES))));
+        Outbox outbox = Objects.requireNonNull(ledger.outbox());
+        List<Outgoing> more = List.of(outgoing(3, 1));
+        outbox.overflowed(5000);
+
+        assertThat(outbox.acceptsOverflow(more, 5999)).isFalse();
+        assertThat(outbox.acceptsOverflow(more, 6000)).as("after a second").isTrue();
+        outbox.answered(outbox.take(0).get(0));
+        assertThat(outbox.acceptsOverflow(more, 5001)).as("after a reply").isTrue();
+    }
+
+    @Test
+    void expired_replies_are_dropped_without_another_keyed_request() {
+        Ledger ledger = new Ledger(Retention.DEFAULT, 1);
+        RequestKey key = new RequestKey("key", 1000);
+        ledger.add(LedgerPart.of(new Answered(key, "R", 1000, Answer.success(Cbor.NONE))));
+        ledger.expire(1000 + HOUR.toMillis());
+        assertThat(ledger.find(key)).isNotNull();
+
+        ledger.expire(1001 + HOUR.toMillis());
+
+        assertThat(ledger.all().answers()).isEmpty();
+        assertThat(ledger.mayHaveForgotten(key)).isTrue();
+    }
+
+    @Test
+    void the_sender_of_an_expired_message_is_asked_although_the_inbox_has_room() {
+        Ledger ledger = new Ledger(Retention.DEFAULT, 1);
+        ledger.add(new LedgerPart(0, List.of(), List.of(incoming("old"))));
+        Inbox inbox = Objects.requireNonNull(ledger.inbox());
+        assertThat(inbox.toAsk()).isEmpty();
+
+        ledger.expire(1 + HOUR.toMillis());
+
+        assertThat(inbox.toAsk()).containsExactly(incoming("old"));
+    }
+
     private static Incoming incoming(String sender) {
         return new Incoming(new SendKey.Origin(new EntityName("E", sender), 1), 1, Answer.success(Cbor.NONE));
     }

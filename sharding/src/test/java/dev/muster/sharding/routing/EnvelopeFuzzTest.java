@@ -56,7 +56,7 @@ class EnvelopeFuzzTest {
         private int items;
 
         @Override
-        public void request(int shard, long epoch, Delivery delivery, long ask) {
+        public void request(int shard, long epoch, Delivery delivery, long ask, long timeoutMillis) {
             assertThat(shard).isNotNegative();
             items++;
         }

@@ -1,0 +1,278 @@
+package dev.muster.sharding.entity;
+
+import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.RequestKey;
+import dev.muster.sharding.delivery.Verdict;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The asks and tells of one entity that queue up behind a blocked request. A request is blocked when the outbox is
+ * full, or when it erases the entity while stored messages are in flight. Stored messages, replies and reminders never
+ * enter the backlog, because they are what ends the wait.
+ *
+ * <p>Requests leave in their order of arrival, either to be handled or to fail with nothing done. They are not sent
+ * back for a retry, which could arrive behind a later request. Every wait ends:
+ *
+ * <ul>
+ *   <li>An ask fails shortly before its caller's timeout, so the caller learns that nothing was done.
+ *   <li>A blocked tell is dropped when the backlog has not moved for the type's ask timeout.
+ *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked requests ahead of
+ *       it fail. This keeps an entity readable while one of its receivers is down.
+ *   <li>When the shard moves, blocked requests fail after a short grace period.
+ * </ul>
+ *
+ * <p>{@code once} sends a request as a series of short attempts. Its place is reserved between two attempts.
+ *
+ * <p>Not thread safe: the entity's activation owns it.
+ */
+final class Backlog {
+    /** The interval at which the owner calls {@link #tick}. */
+    static final Duration TICK = Duration.ofMillis(100);
+
+    /** The time reserved for a failure to reach the caller before its timeout. */
+    private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    /** A backlog that has not moved for this long is stalled. */
+    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Longer than the longest pause between two attempts of {@code once}. */
+    private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final long askTimeoutNanos;
+    private final BiConsumer<Delivery, String> onFailure;
+    private final Set<Entry> queue = new LinkedHashSet<>();
+    private final Set<Entry> asks = new LinkedHashSet<>();
+    private final Map<String, Entry> byKey = new HashMap<>();
+
+    /** The request that {@link #poll} returned last. It stays first in the queue until it is known not to block. */
+    private @Nullable Entry running;
+    /** The request that blocked last. */
+    private @Nullable Entry blocked;
+
+    private BooleanSupplier isUnblocked = () -> true;
+    private String reason = "";
+    private long lastProgressNanos;
+    /** The ask for which blocked requests are being failed. */
+    private @Nullable Entry urgent;
+
+    private boolean isClosing;
+    private long closesAtNanos;
+
+    private static final class Entry {
+        private Delivery delivery;
+        private long expiresNanos;
+        private long urgentNanos;
+        /** The attempt has failed, and the place is kept for the next one. */
+        private boolean isReserved;
+
+        Entry(Delivery delivery) {
+            this.delivery = delivery;
+        }
+
+        @Nullable
+        String key() {
+            return delivery.key() instanceof RequestKey key ? key.text() : null;
+        }
+
+        String requestName() {
+            return delivery.request() instanceof Encoded encoded
+                    ? encoded.name()
+                    : WireNames.of(delivery.request().getClass());
+        }
+    }
+
+    /**
+     * Creates an empty backlog.
+     *
+     * @param askTimeout applies to tells, and to asks whose timeout is unknown
+     * @param onFailure receives each request that leaves unhandled, with the text for its caller
+     */
+    Backlog(Duration askTimeout, BiConsumer<Delivery, String> onFailure, long nowNanos) {
+        this.askTimeoutNanos = askTimeout.toNanos();
+        this.onFailure = onFailure;
+        this.lastProgressNanos = nowNanos;
+    }
+
+    /** Queues a request. Returns false for an ask beyond the limit; tells are bounded by the mailbox. */
+    boolean add(Delivery delivery, long nowNanos) {
+        Entry earlier = delivery.key() instanceof RequestKey key ? byKey.get(key.text()) : null;
+        if (earlier != null) {
+            if (!earlier.isReserved) {
+                fail(earlier, "; the same key has been sent again");
+            }
+            earlier.delivery = delivery;
+            earlier.isReserved = false;
+            earlier.expiresNanos = nowNanos + expiresInNanos(delivery);
+            return true;
+        }
+        boolean isAsk = !delivery.replyTo().isTold();
+        if (isAsk && asks.size() >= Stash.MOST_REQUESTS) {
+            return false;
+        }
+        Entry entry = new Entry(delivery);
+        String key = entry.key();
+        entry.expiresNanos = nowNanos + expiresInNanos(delivery);
+        entry.urgentNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
+        queue.add(entry);
+        if (isAsk) {
+            asks.add(entry);
+        }
+        if (key != null) {
+            byKey.put(key, entry);
+        }
+        return true;
+    }
+
+    /** Records that the first request cannot be handled until the condition holds. */
+    void block(String why, BooleanSupplier condition) {
+        running = null;
+        blocked = first();
+        reason = why;
+        isUnblocked = condition;
+    }
+
+    /** Lets the first request be tried again, because the instance that blocked it is gone. */
+    void unblock() {
+        isUnblocked = () -> true;
+    }
+
+    /** Returns the next request to handle, or null if none can be. Call {@link #block} if it turns out to be blocked. */
+    @Nullable
+    Delivery poll(long nowNanos) {
+        finishRunning(nowNanos);
+        for (Entry first = first(); first != null; first = first()) {
+            boolean isOverdue = isClosing && nowNanos - closesAtNanos >= 0;
+            if (expire(first, nowNanos)) {
+                continue;
+            }
+            if (first.isReserved) {
+                if (!isOverdue) {
+                    return null;
+                }
+                remove(first);
+            } else if (first != blocked || isUnblocked.getAsBoolean()) {
+                running = first;
+                return first.delivery;
+            } else if (isOverdue) {
+                remove(first);
+                fail(first, "; nothing was done, and its shard is moving");
+            } else if (urgent != null && urgent != first) {
+                remove(first);
+                fail(first, Verdict.OVERTAKEN);
+            } else if (first.delivery.replyTo().isTold()
+                    && nowNanos - first.expiresNanos >= 0
+                    && nowNanos - lastProgressNanos >= askTimeoutNanos) {
+                remove(first);
+                fail(first, "; nothing was done");
+            } else {
+                return null;
+            }
+        }
+        return null;
+    }
+
+    /** Fails the asks that have run out of time, and looks for one that should not wait any longer. */
+    void tick(long nowNanos) {
+        finishRunning(nowNanos);
+        List.copyOf(asks).forEach(ask -> expire(ask, nowNanos));
+        if (blocked == null || nowNanos - lastProgressNanos < STALL_NANOS) {
+            return;
+        }
+        // Another request of the same class would most likely block, too.
+        String blockedName = blocked.requestName();
+        for (Entry ask : asks) {
+            if (nowNanos - ask.urgentNanos >= 0
+                    && !ask.isReserved
+                    && !ask.requestName().equals(blockedName)) {
+                urgent = ask;
+            }
+        }
+    }
+
+    /** Starts the grace period before the shard moves. */
+    void close(long nowNanos) {
+        if (!isClosing) {
+            isClosing = true;
+            closesAtNanos = nowNanos + HAND_OFF_GRACE_NANOS;
+        }
+    }
+
+    /** Removes and returns all requests that have been neither handled nor failed. */
+    List<Delivery> drain() {
+        List<Delivery> waiting = queue.stream()
+                .filter(entry -> entry != running && !entry.isReserved)
+                .map(entry -> entry.delivery)
+                .toList();
+        List.copyOf(queue).forEach(this::remove);
+        return waiting;
+    }
+
+    /** Returns the number of requests that are waiting, not counting the one being handled. */
+    int size() {
+        return queue.size() - (running == null ? 0 : 1);
+    }
+
+    private void finishRunning(long nowNanos) {
+        if (running != null) {
+            remove(running);
+            lastProgressNanos = nowNanos;
+        }
+    }
+
+    /** Returns whether an ask has been removed because its time is up. */
+    private boolean expire(Entry entry, long nowNanos) {
+        boolean isLate = nowNanos - entry.expiresNanos >= 0
+                || (!entry.isReserved && entry.delivery.replyTo().isGivenUp());
+        if (!isLate || entry.delivery.replyTo().isTold()) {
+            return false;
+        }
+        if (!entry.isReserved) {
+            fail(entry, "; nothing was done, ask again later");
+            if (entry.key() != null) {
+                entry.isReserved = true;
+                entry.expiresNanos = nowNanos + RESERVATION_NANOS;
+                return false;
+            }
+        }
+        remove(entry);
+        return true;
+    }
+
+    private void fail(Entry entry, String outcome) {
+        String cause = entry == blocked ? " cannot do this yet: " : " is holding back an earlier request: ";
+        onFailure.accept(entry.delivery, entry.delivery.label() + cause + reason + outcome);
+    }
+
+    private void remove(Entry entry) {
+        queue.remove(entry);
+        asks.remove(entry);
+        byKey.remove(entry.key());
+        running = running == entry ? null : running;
+        urgent = urgent == entry ? null : urgent;
+    }
+
+    private @Nullable Entry first() {
+        return queue.isEmpty() ? null : queue.iterator().next();
+    }
+
+    private long expiresInNanos(Delivery delivery) {
+        long remaining = remainingNanos(delivery);
+        return delivery.replyTo().isTold() ? remaining : remaining - Math.min(MAX_MARGIN_NANOS, remaining / 2);
+    }
+
+    private long remainingNanos(Delivery delivery) {
+        long millis = delivery.replyTo().remainingMillis();
+        return millis < 0 ? askTimeoutNanos : TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+}

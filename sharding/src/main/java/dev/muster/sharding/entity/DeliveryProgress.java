@@ -1,0 +1,60 @@
+package dev.muster.sharding.entity;
+
+import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.ledger.RetryState;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the pending messages and reminders of one shard's entities across passivations and restarts, for as long as
+ * the shard stays on this node. Only entities with pending work have an entry. Their scheduled wake-up replaces it.
+ * Thread safe.
+ */
+final class DeliveryProgress {
+    private final Map<String, UnansweredMessages> unanswered = new ConcurrentHashMap<>();
+    private final Map<String, RetryState> retries = new ConcurrentHashMap<>();
+    private final LongAdder unansweredOnNode;
+
+    DeliveryProgress(LongAdder unansweredOnNode) {
+        this.unansweredOnNode = unansweredOnNode;
+    }
+
+    /** Records an entity's unanswered messages; null if it has none. */
+    void setUnanswered(String entityId, @Nullable UnansweredMessages messages) {
+        UnansweredMessages before = messages == null ? unanswered.remove(entityId) : unanswered.put(entityId, messages);
+        int change = (messages == null ? 0 : messages.count()) - (before == null ? 0 : before.count());
+        if (change != 0) {
+            unansweredOnNode.add(change);
+        }
+    }
+
+    Collection<UnansweredMessages> unanswered() {
+        return unanswered.values();
+    }
+
+    void saveRetries(String entityId, @Nullable RetryState state) {
+        if (state != null) {
+            retries.put(entityId, state);
+        }
+    }
+
+    @Nullable
+    RetryState takeRetries(String entityId) {
+        return retries.remove(entityId);
+    }
+
+    /** Removes an entity that was erased, or that recovered without a ledger. */
+    void remove(String entityId) {
+        setUnanswered(entityId, null);
+        retries.remove(entityId);
+    }
+
+    /** Removes all entities, because the shard has left this node. */
+    void clear() {
+        List.copyOf(unanswered.keySet()).forEach(this::remove);
+    }
+}

@@ -1,0 +1,169 @@
+package dev.muster.sharding;
+
+import static dev.muster.sharding.Programmable.run;
+import static dev.muster.sharding.ProgrammableNode.OUTBOX_LIMIT;
+import static dev.muster.sharding.ProgrammableNode.PATIENCE;
+import static dev.muster.sharding.ProgrammableNode.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.muster.sharding.Programmable.Note;
+import dev.muster.sharding.Programmable.Notes;
+import dev.muster.sharding.Programmable.Run;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A full outbox slows callers down in their order, and never blocks the work that would empty it. */
+class BackPressureTest {
+    private static ProgrammableNode node;
+
+    @BeforeAll
+    static void start(@TempDir Path snapshots) {
+        node = ProgrammableNode.start(snapshots, TestNode.PATIENT);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @Test
+    void two_full_outboxes_that_answer_each_other_both_drain() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        AtomicInteger receipts = new AtomicInteger();
+        Run receipt = run(payer ->
+                payer.persist().thenRun(state -> receipts.incrementAndGet()).thenDone());
+        for (List<String> pair : List.of(List.of("left", "right"), List.of("right", "left"))) {
+            Run credit = run(payee -> payee.send(pair.get(0), List.of(receipt)).thenDone());
+            List<Run> messages = new ArrayList<>(List.of(failingUntil(isOpen)));
+            messages.addAll(Collections.nCopies(3, credit));
+            node.run(pair.get(0), payer -> payer.send(pair.get(1), messages).thenDone());
+            node.run(
+                    pair.get(0),
+                    payer -> payer.send("dead", Collections.nCopies(OUTBOX_LIMIT - 4, unanswerable()))
+                            .thenDone());
+        }
+
+        isOpen.set(true);
+
+        patiently().until(() -> receipts.get() == 6);
+    }
+
+    @Test
+    void a_reminder_a_timer_and_a_message_to_itself_can_send_from_a_full_outbox() {
+        Run forward =
+                run(self -> self.send("full-witness", List.of(new Note("sent"))).thenDone());
+
+        node.run("full", self -> {
+            self.timers().after("timer", Duration.ZERO, forward);
+            return self.send("dead", Collections.nCopies(OUTBOX_LIMIT, unanswerable()))
+                    .thenSend(self.self(), forward)
+                    .remind("reminder", Duration.ZERO, forward)
+                    .thenDone();
+        });
+
+        node.awaitNotes("full-witness", "sent", "sent", "sent");
+    }
+
+    @Test
+    void requests_behind_a_blocked_one_keep_their_order() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        AtomicInteger attempts = new AtomicInteger();
+        fill("ordered", failingUntil(isOpen));
+        EntityRef<Programmable> entity = node.entity("ordered");
+
+        entity.tell(run(self -> {
+            attempts.incrementAndGet();
+            return self.note("blocked")
+                    .thenSend(self.other("ordered-receiver"), new Note(""))
+                    .thenDone();
+        }));
+        entity.tell(new Note("tell"));
+        CompletionStage<Void> once = entity.once("key").ask(new Note("once"), PATIENCE);
+        CompletionStage<List<String>> read = entity.ask(new Notes());
+        patiently().until(() -> attempts.get() > 0);
+        isOpen.set(true);
+
+        assertThat(read).succeedsWithin(PATIENCE).isEqualTo(List.of("blocked", "tell", "once"));
+        assertThat(once).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void a_blocked_request_fails_for_good_when_a_read_behind_it_runs_short_of_time() {
+        fill("stalled", unanswerable());
+        EntityRef<Programmable> entity = node.entity("stalled");
+        AtomicInteger replies = new AtomicInteger();
+        Run blocked = run(self -> self.note("blocked")
+                .thenSend(self.other("dead"), new Note(""))
+                .thenReply(state -> {
+                    replies.incrementAndGet();
+                    return null;
+                }));
+
+        CompletionStage<Void> asked = entity.ask(blocked);
+        CompletionStage<Void> askedOnce = entity.once("key").ask(blocked, PATIENCE);
+        List<String> notes = EntityException.unwrapped(entity.ask(new Notes(), Duration.ofSeconds(6)));
+
+        assertThat(notes).isEmpty();
+        for (CompletionStage<Void> failed : List.of(asked, askedOnce)) {
+            assertThatExceptionOfType(NotOwner.class)
+                    .isThrownBy(() -> EntityException.unwrapped(failed))
+                    .withMessageContainingAll("1000 messages to others", "later requests have gone ahead");
+        }
+        assertThat(replies)
+                .as("the reply function of a write that is never attempted")
+                .hasValue(0);
+    }
+
+    @Test
+    void the_backlog_survives_a_restart_of_the_entity() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        fill("restarted", failingUntil(isOpen));
+        EntityRef<Programmable> entity = node.entity("restarted");
+        entity.tell(run(self -> self.note("first")
+                .thenSend(self.other("restarted-receiver"), new Note(""))
+                .thenDone()));
+        entity.tell(new Note("second"));
+
+        node.run(
+                "intruder",
+                self -> self.send("restarted", List.of(failingUntil(isOpen))).thenDone());
+        patiently().until(() -> Collections.frequency(Programmable.ACTIVATIONS, "restarted") > 1);
+        isOpen.set(true);
+
+        node.awaitNotes("restarted", "first", "second");
+    }
+
+    /** Fills an outbox. Only the first message can ever be delivered, and its delivery makes room for one more. */
+    private static void fill(String id, Run first) {
+        node.run(
+                id,
+                self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT - 1, unanswerable()))
+                        .thenSend(self.other(id + "-receiver"), first)
+                        .thenDone());
+    }
+
+    private static Run unanswerable() {
+        return run(receiver -> receiver.replyLater(new Waiting<>()));
+    }
+
+    /** Returns a message whose handler throws until the gate is open. */
+    private static Run failingUntil(AtomicBoolean isOpen) {
+        return run(receiver -> {
+            if (!isOpen.get()) {
+                throw new IllegalStateException("closed");
+            }
+            return receiver.done();
+        });
+    }
+}

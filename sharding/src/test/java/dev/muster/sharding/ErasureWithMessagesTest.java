@@ -1,0 +1,221 @@
+package dev.muster.sharding;
+
+import static dev.muster.sharding.Programmable.run;
+import static dev.muster.sharding.ProgrammableNode.PATIENCE;
+import static dev.muster.sharding.ProgrammableNode.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.Programmable.Erase;
+import dev.muster.sharding.Programmable.Note;
+import dev.muster.sharding.Programmable.Run;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code forget()} combined with stored messages, reply handlers, reminders and remembered entities. */
+class ErasureWithMessagesTest {
+    private static final Function<Programmable, Effect<Void>> FORGET =
+            self -> self.forget().thenDone();
+
+    private static ProgrammableNode node;
+
+    @BeforeAll
+    static void start(@TempDir Path snapshots) {
+        node = ProgrammableNode.start(snapshots, TestNode.PATIENT.withRemember(Remember.ENTITIES));
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    enum Call {
+        ASK,
+        TELL,
+        ONCE
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_request_sent_after_a_delayed_erasure_reaches_the_new_entity(Call call) {
+        String id = "closed-" + call;
+        node.run(
+                id + "-payer", payer -> payer.send(id, List.of(new Note("old"))).thenDone());
+        node.awaitNotes(id, "old");
+        EntityRef<Programmable> entity = node.entity(id);
+
+        CompletionStage<Void> erased = switch (call) {
+            case ASK -> entity.ask(new Erase());
+            case ONCE -> entity.once("key").ask(new Erase());
+            case TELL -> {
+                entity.tell(new Erase());
+                yield CompletableFuture.completedFuture(null);
+            }
+        };
+        entity.await(new Note("new"));
+
+        assertThat(erased).succeedsWithin(PATIENCE);
+        assertThat(node.notes(id)).containsExactly("new");
+    }
+
+    @Test
+    void a_reply_handler_erases_its_entity() {
+        node.run(
+                "reply",
+                self -> self.note("old")
+                        .thenSend(self.other("bank"), acknowledged().whenAnswered(FORGET))
+                        .thenDone());
+
+        node.awaitNotes("reply");
+    }
+
+    @Test
+    void a_reply_handler_that_erases_lets_the_messages_behind_it_leave_first() {
+        node.run(
+                "behind",
+                self -> self.note("old")
+                        .thenSend(self.other("behind-bank"), acknowledged().whenAnswered(FORGET))
+                        .thenSend(self.other("behind-bank"), new Note("statement"))
+                        .thenDone());
+
+        node.awaitNotes("behind");
+        assertThat(node.notes("behind-bank")).containsExactly("statement");
+    }
+
+    @Test
+    void two_reply_handlers_that_erase_do_not_wait_for_each_other() {
+        node.run(
+                "twice",
+                self -> self.note("old")
+                        .thenSend(self.other("bank-1"), acknowledged().whenAnswered(FORGET))
+                        .thenSend(self.other("bank-2"), acknowledged().whenAnswered(FORGET))
+                        .thenDone());
+
+        node.awaitNotes("twice");
+    }
+
+    @Test
+    void a_deferred_reply_handler_is_recovered_and_decides_on_the_current_state() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        AtomicInteger decisions = new AtomicInteger();
+        Run payOut = acknowledged().whenAnswered(self -> {
+            decisions.incrementAndGet();
+            return self.state().isEmpty()
+                    ? self.forget().thenDone()
+                    : self.note("kept").thenDone();
+        });
+        node.run(
+                "changed",
+                self -> self.send("changed-bank", List.of(payOut, failingUntil(isOpen)))
+                        .thenDone());
+        patiently().until(() -> decisions.get() > 1);
+
+        node.entity("changed").await(new Note("deposit"));
+        assertThat(node.entity("changed").ask(failingUntil(isOpen))).failsWithin(PATIENCE);
+        isOpen.set(true);
+
+        node.awaitNotes("changed", "deposit", "kept");
+    }
+
+    @Test
+    void a_message_to_itself_erases_the_entity() {
+        node.run(
+                "self",
+                self -> self.note("old")
+                        .thenSend(self.self(), new Note("older"))
+                        .thenSend(self.self(), new Erase())
+                        .thenDone());
+
+        node.awaitNotes("self");
+    }
+
+    @Test
+    void an_erasure_that_would_block_its_own_messages_is_rejected() {
+        node.run(
+                "knot",
+                self -> self.send("knot", List.of(new Erase(), new Note("later")))
+                        .thenDone());
+
+        node.awaitNotes(
+                "knot",
+                "Programmable [knot] cannot be erased, because its own stored messages are waiting for this erasure",
+                "later");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void one_erasure_is_rejected_when_entities_erase_each_other_in_a_cycle(int size) {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        List<String> ring = IntStream.range(0, size)
+                .mapToObj(index -> "ring-" + size + "-" + index)
+                .toList();
+        for (String id : ring) {
+            String next = ring.get((ring.indexOf(id) + 1) % size);
+            node.run(
+                    id,
+                    self -> self.note("old")
+                            .thenSend(self.other(next), failingUntil(isOpen))
+                            .thenSend(self.other(next), new Erase())
+                            .thenDone());
+        }
+
+        isOpen.set(true);
+
+        patiently().until(() -> ring.stream().allMatch(id -> node.unanswered(id) == 0));
+        assertThat(ring).filteredOn(id -> node.notes(id).isEmpty()).hasSize(size - 1);
+    }
+
+    @Test
+    void a_reminder_that_waits_to_erase_lets_other_reminders_fire() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        node.run(
+                "expiring",
+                self -> self.send("expiring-bank", List.of(failingUntil(isOpen)))
+                        .remind("erase", Duration.ZERO, new Erase())
+                        .remind("later", Duration.ofMillis(50), new Note("fired"))
+                        .thenDone());
+        node.awaitNotes("expiring", "fired");
+
+        isOpen.set(true);
+
+        node.awaitNotes("expiring");
+    }
+
+    @Test
+    void a_receiver_that_asks_an_erased_sender_does_not_activate_it() {
+        node.run(
+                "gone", self -> self.send("survivor", List.of(new Note("paid"))).thenDone());
+        node.entity("gone").await(new Erase());
+
+        node.entity("survivor").await(new Erase());
+
+        assertThat(Programmable.ACTIVATIONS).containsOnlyOnce("gone");
+    }
+
+    private static Run acknowledged() {
+        return run(receiver -> receiver.done());
+    }
+
+    /** Returns a message whose handler throws until the gate is open. */
+    private static Run failingUntil(AtomicBoolean isOpen) {
+        return run(receiver -> {
+            if (!isOpen.get()) {
+                throw new IllegalStateException("closed");
+            }
+            return receiver.done();
+        });
+    }
+}

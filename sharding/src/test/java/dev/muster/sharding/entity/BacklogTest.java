@@ -1,0 +1,174 @@
+package dev.muster.sharding.entity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.RequestKey;
+import dev.muster.sharding.delivery.Told;
+import dev.muster.sharding.delivery.Verdict;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class BacklogTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final Map<Delivery, String> failures = new LinkedHashMap<>();
+    private final Backlog backlog = new Backlog(Duration.ofSeconds(5), failures::put, 0);
+    private boolean hasRoom;
+
+    @Test
+    void requests_leave_in_order_once_the_first_can_run() {
+        Delivery first = blocked(ask("Pay", 5));
+        Delivery second = add(tell("Note"), 0);
+        assertThat(backlog.poll(0)).isNull();
+
+        hasRoom = true;
+
+        assertThat(backlog.poll(0)).isSameAs(first);
+        assertThat(backlog.poll(0)).isSameAs(second);
+        assertThat(backlog.poll(0)).isNull();
+        assertThat(backlog.size()).isZero();
+    }
+
+    @Test
+    void an_ask_waits_for_its_own_timeout_and_fails_just_before_it() {
+        Delivery patient = blocked(ask("Pay", 60));
+        Delivery sameClass = add(ask("Pay", 60), 0);
+        assertThat(pollAt(59 * SECOND)).isNull();
+        assertThat(failures).isEmpty();
+
+        pollAt(60 * SECOND - SECOND / 5);
+
+        assertThat(failures).containsOnlyKeys(patient, sameClass);
+        assertThat(failures.get(patient)).contains("cannot do this yet: full; nothing was done");
+    }
+
+    @Test
+    void a_read_passes_a_stalled_request_after_half_of_its_time() {
+        Delivery stalled = blocked(ask("Pay", 60));
+        Delivery read = add(ask("Get", 4), 0);
+        assertThat(pollAt(2 * SECOND - 1)).isNull();
+
+        assertThat(pollAt(2 * SECOND)).isSameAs(read);
+        assertThat(failures.get(stalled)).endsWith(Verdict.OVERTAKEN);
+    }
+
+    @Test
+    void tells_are_dropped_only_while_nothing_moves() {
+        blocked(tell("Pay"));
+        Delivery second = add(tell("Pay"), 0);
+        hasRoom = true;
+        pollAt(4 * SECOND);
+        assertThat(pollAt(4 * SECOND)).isSameAs(second);
+        hasRoom = false;
+        backlog.block("full", () -> hasRoom);
+
+        pollAt(8 * SECOND);
+        assertThat(failures).isEmpty();
+
+        pollAt(9 * SECOND);
+        assertThat(failures).containsOnlyKeys(second);
+    }
+
+    @Test
+    void the_next_attempt_of_once_takes_the_place_of_the_previous_one() {
+        Delivery attempt = blocked(once("Close"));
+        Delivery later = add(tell("Add"), 0);
+        assertThat(pollAt(3 * SECOND)).isNull();
+        assertThat(failures).containsOnlyKeys(attempt);
+        hasRoom = true;
+        assertThat(pollAt(4 * SECOND))
+                .as("an attempt that has failed must not run")
+                .isNull();
+
+        Delivery retry = add(once("Close"), 4 * SECOND);
+
+        assertThat(pollAt(4 * SECOND)).isSameAs(retry);
+        assertThat(pollAt(4 * SECOND)).isSameAs(later);
+    }
+
+    @Test
+    void the_place_of_an_abandoned_once_is_released() {
+        blocked(once("Close"));
+        Delivery later = add(tell("Add"), 0);
+        pollAt(3 * SECOND);
+
+        assertThat(pollAt(5 * SECOND)).isSameAs(later);
+    }
+
+    @Test
+    void a_moving_shard_fails_the_blocked_request_and_serves_the_others() {
+        Delivery stalled = blocked(ask("Pay", 60));
+        Delivery later = add(tell("Note"), 0);
+        backlog.close(0);
+        assertThat(pollAt(SECOND)).isNull();
+
+        assertThat(pollAt(2 * SECOND)).isSameAs(later);
+        assertThat(failures.get(stalled)).contains("its shard is moving");
+    }
+
+    @Test
+    void asks_are_bounded() {
+        IntStream.range(0, Stash.MOST_REQUESTS).forEach(index -> add(ask("Pay", 5), 0));
+
+        assertThat(backlog.add(ask("Pay", 5), 0)).isFalse();
+        assertThat(backlog.add(tell("Pay"), 0)).isTrue();
+    }
+
+    private Delivery pollAt(long nowNanos) {
+        backlog.tick(nowNanos);
+        return backlog.poll(nowNanos);
+    }
+
+    private Delivery blocked(Delivery delivery) {
+        add(delivery, 0);
+        backlog.block("full", () -> hasRoom);
+        return delivery;
+    }
+
+    private Delivery add(Delivery delivery, long nowNanos) {
+        assertThat(backlog.add(delivery, nowNanos)).isTrue();
+        return delivery;
+    }
+
+    private static Delivery tell(String request) {
+        return new Delivery("T", "t", new Encoded(request, Cbor.NONE), new Caller(-1));
+    }
+
+    private static Delivery ask(String request, int timeoutSeconds) {
+        return new Delivery("T", "t", new Encoded(request, Cbor.NONE), new Caller(timeoutSeconds * 1000L));
+    }
+
+    private static Delivery once(String request) {
+        return new Delivery("T", "t", new Encoded(request, Cbor.NONE), new Caller(3000), new RequestKey("key", 0));
+    }
+
+    /** Stands for a tell if it has no timeout. */
+    private static final class Caller implements Told {
+        private final long timeoutMillis;
+
+        Caller(long timeoutMillis) {
+            this.timeoutMillis = timeoutMillis;
+        }
+
+        @Override
+        public long remainingMillis() {
+            return timeoutMillis;
+        }
+
+        @Override
+        public boolean isTold() {
+            return timeoutMillis < 0;
+        }
+
+        @Override
+        public void notYet(Delivery request, String text) {
+            throw new AssertionError("a request was sent back for a retry: " + text);
+        }
+    }
+}
