@@ -59,10 +59,11 @@ public final class FencingJournal extends InmemJournal {
         if (FENCED.get()) {
             return Futures.failed(new IllegalStateException("another node has taken over"));
         }
-        CompletionStage<BoxedUnit> deletion =
-                FutureConverters.asJava(super.asyncDeleteMessagesTo(persistenceId, toSequenceNr));
+        // The superclass visits every sequence number, and each erasure skips a million of them.
+        CollectionConverters.asJava(read(persistenceId, 0, toSequenceNr, Long.MAX_VALUE))
+                .forEach(entry -> delete(persistenceId, entry._1().sequenceNr()));
         ends.merge(persistenceId, toSequenceNr, Math::max);
-        return FutureConverters.asScala(GATE.get().thenCombine(deletion, (open, deleted) -> deleted));
+        return FutureConverters.asScala(GATE.get().thenApply(open -> BoxedUnit.UNIT));
     }
 
     private static boolean containsRefusedText(Seq<AtomicWrite> writes) {

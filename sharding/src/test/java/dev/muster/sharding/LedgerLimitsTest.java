@@ -136,6 +136,17 @@ class LedgerLimitsTest {
         assertThat(kit.state()).isEqualTo(List.of("still serving", "handled"));
     }
 
+    @Test
+    void a_plain_write_drops_expired_replies() {
+        kit.askOnce("key", new Note("first"));
+        kit.advance(Duration.ofHours(2));
+
+        kit.ask(new Note("plain"));
+
+        kit.askOnce("key", new Note("same key, new request"));
+        assertThat(kit.events()).hasSize(3);
+    }
+
     private static Persisted<List<String>> remindLater(Programmable self, int count) {
         Persisted<List<String>> write = self.persist();
         IntStream.range(0, count)

@@ -431,7 +431,7 @@ public final class EntityBehavior {
             return outputs;
         } catch (Throwable failure) { // whatever the user's code throws
             writing = null;
-            return List.of(new Output.Fail(Fatal.survived(failure)));
+            return List.of(new Output.Fail(failure));
         } finally {
             turn.end();
         }

@@ -2,7 +2,6 @@ package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.agenda.AgendaActor;
-import dev.muster.sharding.behavior.Fatal;
 import dev.muster.sharding.behavior.MustWait;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.entity.Lifecycle.State;
@@ -228,7 +227,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
                 goOn();
             }
         } catch (Throwable broken) { // else nobody would ever run it again
-            LOG.error("[{}] could not take a message", label(), Fatal.survived(broken));
+            LOG.error("[{}] could not take a message", label(), broken);
             shard.lifecycle().end(this, broken);
         }
     }

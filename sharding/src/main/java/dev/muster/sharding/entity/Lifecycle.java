@@ -6,7 +6,6 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.agenda.Agenda;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.Fatal;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.observation.TraceContext;
@@ -122,7 +121,7 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
             entity.storage = entities.storageFor(entity, shard.ownerActor());
             instance = new EntityInstance(entity, entities, entity.storage);
         } catch (Throwable broken) { // whatever the user's constructor throws
-            return failed(entity, Fatal.survived(broken));
+            return failed(entity, broken);
         }
         entity.instance = instance;
         if (entity.storage == Storage.NONE) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
@@ -253,17 +252,17 @@ class EntityBehaviorTest {
     }
 
     @Test
-    void whatever_the_code_throws_is_its_failure_but_not_what_ends_the_process() {
+    void any_throwable_is_a_failure_of_the_entity() {
         Error unusual = new java.util.ServiceConfigurationError("no provider");
         assertThat(behavior.receivePiped(() -> {
                     throw unusual;
                 }))
                 .containsExactly(new Output.Fail(unusual));
-        OutOfMemoryError fatal = new OutOfMemoryError("planted");
-        assertThatThrownBy(() -> behavior.receivePiped(() -> {
-                    throw fatal;
+        OutOfMemoryError tooLarge = new OutOfMemoryError("Requested array size exceeds VM limit");
+        assertThat(behavior.receivePiped(() -> {
+                    throw tooLarge;
                 }))
-                .isSameAs(fatal);
+                .containsExactly(new Output.Fail(tooLarge));
     }
 
     private void say(String text) {

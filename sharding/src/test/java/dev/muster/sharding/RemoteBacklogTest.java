@@ -1,0 +1,82 @@
+package dev.muster.sharding;
+
+import static dev.muster.sharding.Programmable.run;
+import static dev.muster.sharding.ProgrammableNode.PATIENCE;
+import static dev.muster.sharding.ProgrammableNode.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.muster.sharding.Programmable.Erase;
+import dev.muster.sharding.Programmable.Note;
+import dev.muster.sharding.Programmable.Notes;
+import dev.muster.sharding.Programmable.Run;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Join;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Requests from another node wait in an entity's backlog as local ones do. */
+class RemoteBacklogTest {
+    /** Much shorter than the timeouts that the tests give to their asks. */
+    private static final EntitySettings SETTINGS = EntitySettings.defaults().withAskTimeout(Duration.ofMillis(200));
+
+    private static ProgrammableNode owner;
+    private static ProgrammableNode caller;
+
+    @BeforeAll
+    static void start(@TempDir Path snapshots) {
+        Map<String, String> noRebalancing = Map.of("pekko.cluster.sharding.rebalance-interval", "1h");
+        owner = ProgrammableNode.on(TestNode.start(snapshots, noRebalancing), SETTINGS);
+        for (String id : List.of("closing", "stuck", "bank")) {
+            patiently().ignoreExceptions().until(() -> owner.notes(id).isEmpty());
+        }
+        caller = ProgrammableNode.on(TestNode.create(snapshots, noRebalancing), SETTINGS);
+        Cluster cluster = Cluster.get(caller.kit().system());
+        cluster.manager()
+                .tell(Join.create(Cluster.get(owner.kit().system()).selfMember().address()));
+        patiently().ignoreExceptions().until(() -> caller.notes("closing").isEmpty());
+    }
+
+    @AfterAll
+    static void stop() {
+        caller.close();
+        owner.close();
+    }
+
+    @Test
+    void a_request_waits_for_its_own_timeout_and_stays_ahead_of_the_next_one() {
+        AtomicInteger deliveries = new AtomicInteger();
+        Run fifthTimeLucky = run(bank -> deliveries.incrementAndGet() < 5 ? null : bank.done());
+        EntityRef<Programmable> entity = caller.entity("closing");
+        Run pay = run(self ->
+                self.note("old").thenSend(self.other("bank"), fifthTimeLucky).thenDone());
+        assertThat(entity.ask(pay, PATIENCE)).succeedsWithin(PATIENCE);
+
+        CompletionStage<Void> erased = entity.ask(new Erase(), PATIENCE);
+        entity.tell(new Note("new"));
+        CompletionStage<List<String>> notes = entity.ask(new Notes(), PATIENCE);
+
+        assertThat(erased).succeedsWithin(PATIENCE);
+        assertThat(notes).succeedsWithin(PATIENCE).isEqualTo(List.of("new"));
+    }
+
+    @Test
+    void a_request_that_runs_out_of_time_reports_that_nothing_was_done() {
+        EntityRef<Programmable> entity = caller.entity("stuck");
+        Run pay = run(self -> self.send("bank", List.of(run(bank -> bank.replyLater(new Waiting<>()))))
+                .thenDone());
+        assertThat(entity.ask(pay, PATIENCE)).succeedsWithin(PATIENCE);
+
+        assertThatExceptionOfType(NotOwner.class)
+                .isThrownBy(() -> EntityException.unwrapped(entity.ask(new Erase(), Duration.ofSeconds(2))))
+                .withMessageContainingAll("1 messages to others", "nothing was done");
+    }
+}
