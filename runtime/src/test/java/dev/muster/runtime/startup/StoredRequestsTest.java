@@ -110,6 +110,35 @@ class StoredRequestsTest {
     }
 
     @Test
+    @Tag("slow")
+    void workflows_and_consumers_wait_with_a_new_request_until_the_rollback_is_given_up() {
+        plainTills().start().close();
+        Node.Builder release = visits().consumer("tips", Till.class, (event, to) -> {
+            if (event.event().cents() == 100) {
+                to.send(Till.class, "jar", new Till.Tip(1));
+            }
+        });
+
+        try (Node node = release.settings(Map.of("muster.keep-rollback", true)).start()) {
+            node.entity(Till.class, "door").await(new Till.Add(100));
+            node.entity(Visit.class, "v").await(Visit.status());
+
+            assertWaits(node.entity(Visit.class, "v").ask(Visit.start(new Visit.Plan(5)), BRIEF));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(node.consumer("tips")
+                                    .status()
+                                    .toCompletableFuture()
+                                    .join()
+                                    .toString())
+                            .contains("cannot read the request Tip of Till"));
+        }
+
+        try (Node node = release.settings(Map.of("muster.keep-rollback", false)).start()) {
+            await().atMost(PATIENCE).until(() -> node.entity(Till.class, "jar").await(new Till.Total()) == 1);
+        }
+    }
+
+    @Test
     void the_former_release_stops_storing_a_request_that_a_new_member_cannot_read() {
         try (Node former = tills().start()) {
             former.entity(Till.class, "bar").await(new Till.Add(1));

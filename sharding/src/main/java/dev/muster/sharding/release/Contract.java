@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -225,6 +226,21 @@ public record Contract(
             }
         });
         return others;
+    }
+
+    /**
+     * The protocols in which pending requests to a type may have been stored. Every release stores only what the contract's release can read, but
+     * that says nothing about an absent type, so for such a type each release that has joined counts.
+     */
+    public List<Forms> requestWritersOf(String typeName) {
+        List<Forms> writers = new ArrayList<>(readerOf(typeName).stream().toList());
+        if (absent.contains(typeName)) {
+            joined.values().stream()
+                    .map(lines -> Forms.parse(lines).get(typeName))
+                    .filter(Objects::nonNull)
+                    .forEach(writers::add);
+        }
+        return writers;
     }
 
     /** The stored types of the contract's release. */

@@ -75,7 +75,7 @@ final class PendingWorkCheck {
         this.dropped = new TreeSet<>(dropped);
         this.loweredLimit = loweredLimit;
         for (TypeProtocol protocol : protocols) {
-            contract.readerOf(protocol.name()).ifPresent(before -> compare(before, protocol));
+            contract.requestWritersOf(protocol.name()).forEach(before -> compare(before, protocol));
         }
     }
 

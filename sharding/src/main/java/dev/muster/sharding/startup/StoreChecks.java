@@ -136,10 +136,8 @@ public final class StoreChecks {
         requireSameSettings(record);
         requireShardsFitData(contract, record);
 
-        // An absent type may belong to a newer release that is still being rolled out, which only the members show.
-        Set<String> dropped =
-                dropped(contract, record, type -> !contract.absent().contains(type));
-        PendingWorkCheck check = new PendingWorkCheck(scanner, contract, protocols, dropped, loweredLimit(record));
+        PendingWorkCheck check =
+                new PendingWorkCheck(scanner, contract, protocols, droppedBeforeJoin(record), loweredLimit(record));
         require(check, record);
         check.changedReplies()
                 .forEach((type, requests) -> LOG.warn(
@@ -161,15 +159,15 @@ public final class StoreChecks {
      */
     public void afterJoin(Contract contract) {
         SettingsRecord record = store.read();
-        boolean hasChanged = checked.types().keySet().stream().anyMatch(type -> !isSame(contract, type));
-        boolean mustRepeat = hasChanged || isFirstOfItsRelease();
-        Set<String> unhosted = dropped(contract, record, type -> !isHostedByMember(type));
-        Set<String> dropped = dropped(
-                contract,
-                record,
-                type -> checked.absent().contains(type)
-                        ? unhosted.contains(type)
-                        : mustRepeat && checked.types().containsKey(type));
+        // A type that the contract's release does not host has been dropped if no member hosts it either.
+        Set<String> unhosted =
+                dropped(contract, record, type -> checked.absent().contains(type) && !isHostedByMember(type));
+        Set<String> dropped = new TreeSet<>(unhosted);
+        boolean mustRepeat =
+                isFirstOfItsRelease() || checked.types().keySet().stream().anyMatch(type -> !isSame(contract, type));
+        if (mustRepeat) {
+            dropped.addAll(droppedBeforeJoin(record));
+        }
         if (mustRepeat || !dropped.isEmpty()) {
             require(new PendingWorkCheck(scanner, contract, protocols, dropped, Integer.MAX_VALUE), record);
         }
@@ -177,13 +175,16 @@ public final class StoreChecks {
             requireSameSettings(found);
             SettingsRecord next = withOwnSettings(withOwnTypes(found));
             for (String type : unhosted) {
-                // Later starts need not examine a type that was dropped for good with nothing pending.
-                if (checked.absent().contains(type) && !isHostedByMember(type)) {
-                    next = next.with(type, HOSTED_BY, "");
-                }
+                // Later starts need not examine a type that was dropped with nothing pending.
+                next = isHostedByMember(type) ? next : next.with(type, HOSTED_BY, "");
             }
             return next;
         });
+    }
+
+    /** Leaves out the absent types, which may belong to a newer release that is still being rolled out. */
+    private Set<String> droppedBeforeJoin(SettingsRecord record) {
+        return dropped(checked, record, type -> !checked.absent().contains(type));
     }
 
     private boolean isSame(Contract contract, String type) {

@@ -186,6 +186,21 @@ class ContractTest {
     }
 
     @Test
+    void requests_to_a_new_type_may_have_been_stored_by_any_release_that_has_joined() {
+        TypeProtocol plain = TestProtocols.of(EntityType.of(PlainBook.class, PlainBook::new));
+        List<TypeProtocol> later = List.of(CART, TestProtocols.of(EntityType.of(Book.class, Book::new)));
+
+        Contract contract = Contract.NONE
+                .joinedBy(List.of(CART))
+                .joinedBy(List.of(CART, plain))
+                .joinedBy(later)
+                .withRelease("2a", later);
+
+        assertThat(contract.requestWritersOf("Book"))
+                .anyMatch(writer -> writer.readableRequests().contains("Find"));
+    }
+
+    @Test
     void a_test_of_an_application_compares_it_with_the_release_before(@TempDir Path folder) throws Exception {
         Path file = folder.resolve("protocol.txt");
         ProtocolTable first = ProtocolTable.of(List.of(EntityType.of(Cart.class, Cart::new)));
