@@ -527,7 +527,10 @@ public final class Node implements AutoCloseable {
             return this;
         }
 
-        /** Into how many groups entities are divided; the same on every node. */
+        /**
+         * Sets the number of shards of each entity type: 1 to 4096, default 256; also set by {@code muster.shards}. All nodes must have the same
+         * number. The store records it at the first start, and refuses a node with another one.
+         */
         public Builder shards(int shards) {
             return set("muster.shards", shards);
         }

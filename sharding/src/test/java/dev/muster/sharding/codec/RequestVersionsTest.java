@@ -105,7 +105,6 @@ class RequestVersionsTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // the fault under test
     void an_upcast_that_returns_null_is_contained() {
         assertThatThrownBy(() -> second(old -> null).request(FIRST.request(new First.Credit(3))))
                 .isInstanceOf(UnserializableMessage.class)
