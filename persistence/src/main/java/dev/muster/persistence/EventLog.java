@@ -1,5 +1,6 @@
 package dev.muster.persistence;
 
+import dev.muster.persistence.plugin.Stripe;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Source;
@@ -14,7 +15,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *       entities come in an order that may be another when they are read again.
  *   <li>Every event comes at least once to a reader who goes on from the offset of the last event that it has dealt with. Some come again,
  *       be they old or new; their sequence numbers are not above the last one that the reader has had of the entity.
- *   <li>What is deleted before it was read shows as a {@linkplain EntityEvent#isGap gap}.
+ *   <li>Events that are deleted before they were read show as a {@linkplain EntityEvent#isGap gap}. Deleting stored replies, messages and
+ *       reminders causes no gap.
  *   <li>It is read no faster than the reader asks for more.
  * </ul>
  */
@@ -26,6 +28,19 @@ public interface EventLog {
      * @param entityType what stands before the {@code |} in persistence ids
      */
     Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after);
+
+    /**
+     * Returns the events of every {@code stripes}-th slice, beginning with slice {@code stripe}; otherwise like {@link #events}. Ids that
+     * differ only in their last digits have neighboring slices, so stripes divide them among readers more evenly than ranges do.
+     *
+     * @param stripe from 0 to {@code stripes - 1}
+     * @param stripes from 1 to 1024
+     * @throws IllegalArgumentException if either is out of range
+     */
+    default Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
+        Stripe wanted = new Stripe(stripe, stripes);
+        return events(entityType, Slices.ALL, after).filter(event -> wanted.contains(event.persistenceId()));
+    }
 
     /**
      * The log of the journal that an actor system uses by default.

@@ -1,5 +1,7 @@
 package dev.muster.persistence;
 
+import static dev.muster.persistence.EnvelopeStubSerializer.Entry.BOOKKEEPING;
+import static dev.muster.persistence.EnvelopeStubSerializer.Entry.EVENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -238,6 +240,85 @@ public abstract class EventLogContract {
     }
 
     @Test
+    void erasing_bookkeeping_behind_the_last_event_is_no_gap_for_a_reader_that_has_the_event() {
+        Writer a = writer(here, "a");
+        a.append(EVENT, BOOKKEEPING);
+        EventOffset afterEvent = next(read(EventOffset.START)).offset();
+        a.append(BOOKKEEPING);
+
+        a.endAt(10);
+
+        assertThat(nextLife(a, afterEvent)).containsExactly("11");
+        assertThat(nextLife(a, EventOffset.START)).containsExactly("gap 1", "11");
+    }
+
+    @Test
+    void deleting_only_bookkeeping_is_no_gap() {
+        Writer a = writer(here, "a");
+        a.append(BOOKKEEPING);
+        a.append(BOOKKEEPING);
+        a.deleteTo(1);
+
+        a.endAt(10);
+
+        assertThat(nextLife(a, EventOffset.START)).containsExactly("11");
+    }
+
+    @Test
+    void a_gap_survives_later_deletions_of_bookkeeping() {
+        Writer a = writer(here, "a");
+        a.append(EVENT, BOOKKEEPING);
+        EventOffset afterEvent = next(read(EventOffset.START)).offset();
+        a.append(BOOKKEEPING);
+        a.append(BOOKKEEPING);
+
+        a.deleteTo(2);
+        a.deleteTo(3);
+        a.endAt(10);
+
+        assertThat(nextLife(a, afterEvent)).containsExactly("11");
+        assertThat(nextLife(a, EventOffset.START)).containsExactly("gap 1", "11");
+    }
+
+    @Test
+    void an_entity_that_is_activated_only_to_be_erased_is_no_gap_for_a_reader_that_has_its_events() {
+        Writer a = writer(here, "a");
+        a.append(EVENT, BOOKKEEPING);
+        writer(here, "b").write(1);
+        EventOffset afterBoth = readUntil(
+                        EventOffset.START, event -> event.entityId().equals("b"))
+                .offset();
+
+        a.moveTo(there);
+        a.endAt(10);
+
+        assertThat(nextLife(a, afterBoth)).containsExactly("11");
+    }
+
+    @Test
+    void stripes_divide_the_entities_among_readers() {
+        List<Writer> writers =
+                IntStream.range(0, 9).mapToObj(i -> writer(here, "e" + i)).toList();
+        writers.forEach(writer -> writer.write(1));
+
+        for (int stripe = 0; stripe < 3; stripe++) {
+            int wanted = stripe;
+            List<String> expected = writers.stream()
+                    .map(Writer::id)
+                    .filter(id -> Slices.of(id) % 3 == wanted)
+                    .toList();
+            SinkQueueWithCancel<EntityEvent<Object>> reader = EventLog.of(there)
+                    .stripe(type, stripe, 3, EventOffset.START)
+                    .runWith(Sink.queue(1), there);
+            open.add(reader);
+
+            assertThat(take(reader, expected.size()))
+                    .extracting(EntityEvent::persistenceId)
+                    .containsExactlyInAnyOrderElementsOf(expected);
+        }
+    }
+
+    @Test
     void a_text_that_is_no_offset_fails_the_stream() {
         SinkQueueWithCancel<EntityEvent<Object>> reader = read(new EventOffset("yesterday"));
 
@@ -246,6 +327,30 @@ public abstract class EventLogContract {
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(IllegalArgumentException.class)
                 .withMessageContaining("yesterday");
+    }
+
+    /** Writes the first event after an erasure at 10, unless it exists, and describes what a reader gets up to it. */
+    private List<String> nextLife(Writer erased, EventOffset after) {
+        if (erased.last == 10) {
+            erased.moveTo(there);
+            erased.append(EVENT);
+        }
+        List<String> seen = new ArrayList<>();
+        readUntil(after, event -> {
+            seen.add((event.isGap() ? "gap " : "") + event.sequenceNr());
+            return event.sequenceNr() == 11;
+        });
+        return seen;
+    }
+
+    /** Reads up to the first event that matches. */
+    private EntityEvent<Object> readUntil(EventOffset after, Predicate<EntityEvent<Object>> isLast) {
+        SinkQueueWithCancel<EntityEvent<Object>> reader = read(after);
+        EntityEvent<Object> event = next(reader);
+        while (!isLast.test(event)) {
+            event = next(reader);
+        }
+        return event;
     }
 
     private Writer writer(ActorSystem system, String entityId) {
@@ -314,6 +419,11 @@ public abstract class EventLogContract {
                             .mapToObj(number -> entityId + "-" + number)
                             .toList());
             last += count;
+        }
+
+        void append(EnvelopeStubSerializer.Entry... entries) {
+            journal.write(last + 1, List.of(entries));
+            last += entries.length;
         }
 
         /** Goes on at another node, which recovers it from a snapshot of its last event. */

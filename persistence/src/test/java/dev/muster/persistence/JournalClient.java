@@ -65,7 +65,7 @@ final class JournalClient {
     }
 
     /** Writes payloads, all or none; the first gets that sequence number. */
-    void write(long firstSequenceNr, List<String> payloads) {
+    void write(long firstSequenceNr, List<?> payloads) {
         tellWrite(firstSequenceNr, payloads);
         answers.expectMsgEquals(JournalProtocol.WriteMessagesSuccessful$.MODULE$);
         payloads.forEach(payload -> answers.expectMsgClass(WriteMessageSuccess.class));
@@ -77,9 +77,9 @@ final class JournalClient {
         return answers.expectMsgClass(WriteMessagesFailed.class).cause();
     }
 
-    private void tellWrite(long firstSequenceNr, List<String> payloads) {
+    private void tellWrite(long firstSequenceNr, List<?> payloads) {
         List<PersistentRepr> events = new ArrayList<>();
-        for (String payload : payloads) {
+        for (Object payload : payloads) {
             events.add(PersistentRepr.apply(
                             payload,
                             firstSequenceNr + events.size(),

@@ -8,17 +8,22 @@ import org.apache.pekko.testkit.javadsl.TestKit;
 
 /** Configuration that every plugin contract needs. */
 final class PluginFixture {
-    private static final Config SERIALIZATION = ConfigFactory.parseString(
-            """
+    private static final Config SERIALIZATION = ConfigFactory.parseString("""
             pekko.actor.serializers.probe = "%s"
             pekko.actor.serialization-bindings { "%s" = probe }
+            pekko.actor.serializers.envelope = "%s"
+            pekko.actor.serialization-bindings { "%s" = envelope }
             pekko.persistence.publish-plugin-commands = on
             pekko.loggers = ["org.apache.pekko.event.Logging$DefaultLogger"]
             pekko.loglevel = OFF
             pekko.stdout-loglevel = OFF
             pekko.log-dead-letters = off
             pekko.test.single-expect-default = 1m
-            """.formatted(ProbePayloadSerializer.class.getName(), ProbePayload.class.getName()));
+            """.formatted(
+                    ProbePayloadSerializer.class.getName(),
+                    ProbePayload.class.getName(),
+                    EnvelopeStubSerializer.class.getName(),
+                    EnvelopeStubSerializer.Entry.class.getName()));
 
     private PluginFixture() {}
 

@@ -13,6 +13,7 @@ import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.EventIndex.Told;
 import dev.muster.persistence.cassandra.index.Follower;
 import dev.muster.persistence.cassandra.index.LogPlace;
+import dev.muster.persistence.plugin.Stripe;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,7 +42,7 @@ public final class CassandraEventLog implements EventLog {
     private final Serialization serialization;
     private final CassandraSession session;
     private final Partitions partitions;
-    private final EventIndex index;
+    private final EventIndexTables index;
 
     /** Uses the session of the actor system. For {@link EventLog#of}. */
     public CassandraEventLog(ExtendedActorSystem system) {
@@ -53,13 +54,23 @@ public final class CassandraEventLog implements EventLog {
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after) {
+        return events(entityType, slices, Stripe.ALL, after);
+    }
+
+    @Override
+    public Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
+        return events(entityType, Slices.ALL, new Stripe(stripe, stripes), after);
+    }
+
+    private Source<EntityEvent<Object>, NotUsed> events(
+            String entityType, Slices slices, Stripe stripe, EventOffset after) {
         Follower follower = new Follower(index, Clock.SYSTEM, entityType, slices);
         return Source.completionStage(session.store())
                 .flatMapConcat(store -> Source.completionStage(start(store, after))
                         .flatMapConcat(
                                 start -> Source.unfoldAsync(follower.from(start.second()), at -> next(follower, at))
                                         .mapConcat(told -> told)
-                                        .filter(told -> !told.isBefore(start))
+                                        .filter(told -> !told.isBefore(start) && stripe.contains(told.persistenceId()))
                                         .mapAsync(AT_ONCE, told -> read(store, told))
                                         .mapConcat(events -> events)
                                         .statefulMapConcat(() -> firstTimesAfter(start))));
@@ -98,7 +109,17 @@ public final class CassandraEventLog implements EventLog {
                 .thenCompose(done -> found.isEmpty() || found.get(0).sequenceNr() > told.first()
                         ? log.deletedTo(told.first())
                         : completedFuture(0L))
-                .thenApply(deletedTo -> events(store, told, found, deletedTo));
+                .thenCompose(deletedTo -> withoutRepeatedGap(told, events(store, told, found, deletedTo)));
+    }
+
+    /** A duplicate entry reports no gap, because the reader got the events or their gap from the original entry. */
+    private CompletableFuture<List<EntityEvent<Object>>> withoutRepeatedGap(
+            Told told, List<EntityEvent<Object>> events) {
+        if (events.isEmpty() || !events.get(0).isGap()) {
+            return completedFuture(events);
+        }
+        return index.isDuplicate(told)
+                .thenApply(isDuplicate -> isDuplicate ? events.subList(1, events.size()) : events);
     }
 
     private static List<EntityEvent<Object>> events(

@@ -12,6 +12,7 @@ import dev.muster.persistence.cassandra.index.Clock;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexWriter;
 import dev.muster.persistence.cassandra.index.WriteClock;
+import dev.muster.persistence.plugin.Bookkeeping;
 import dev.muster.persistence.plugin.EncodedEvent;
 import dev.muster.persistence.plugin.EncodedWrites;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
@@ -128,11 +129,18 @@ public final class CassandraJournal extends AsyncWriteJournal {
         long millis = writeClock.nextMillis(Clock.SYSTEM.millis());
         List<EncodedEvent> timed =
                 events.stream().map(event -> event.at(millis)).toList();
-        return indexWriter.tell(
-                writeClock,
-                events.get(0).sequenceNr(),
-                events.get(events.size() - 1).sequenceNr(),
-                own.log().thenCompose(log -> log.write(timed)));
+        CompletableFuture<Boolean> storing = own.log().thenCompose(log -> log.write(timed));
+        // The index lists only events: a reader reports a gap for whatever it lists and the journal has deleted.
+        List<EncodedEvent> listed = events.stream()
+                .filter(event -> !Bookkeeping.matches(event.payload()))
+                .toList();
+        return listed.isEmpty()
+                ? storing
+                : indexWriter.tell(
+                        writeClock,
+                        listed.get(0).sequenceNr(),
+                        listed.get(listed.size() - 1).sequenceNr(),
+                        storing);
     }
 
     /** Indexes the last stored write once more, unless it is deleted, as it may not have been acknowledged, and goes on from its time. */
@@ -148,8 +156,9 @@ public final class CassandraJournal extends AsyncWriteJournal {
                                 return CompletableFuture.completedFuture(true);
                             }
                             writeClock.goOnFrom(last.millis());
-                            return indexWriter.tell(
-                                    writeClock, last.first(), last.last(), CompletableFuture.completedFuture(true));
+                            return last.hasEvents()
+                                    ? indexWriter.tellAgain(writeClock, last.first(), last.last(), last.millis())
+                                    : CompletableFuture.completedFuture(true);
                         });
     }
 
@@ -197,15 +206,20 @@ public final class CassandraJournal extends AsyncWriteJournal {
         }
     }
 
-    /** The last events of an id, which were stored together: they have consecutive numbers and one time. */
+    /** The last events of an id, which were stored together: they have consecutive numbers and one time. Both numbers are 0 if the write holds only bookkeeping. */
     record LastWrite(long first, long last, long millis) {
         /** There are no events. */
         static final LastWrite NONE = new LastWrite(0, 0, 0);
 
-        private static final String EVENTS = "SELECT sequence_nr, timestamp FROM ${keyspace}.event"
-                + " WHERE persistence_id = ? AND partition_nr = ? ORDER BY sequence_nr DESC";
+        private static final String EVENTS =
+                "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest FROM ${keyspace}.event"
+                        + " WHERE persistence_id = ? AND partition_nr = ? ORDER BY sequence_nr DESC";
         /** The last event and the one before: mostly they were not stored together. */
         private static final int FIRST_LOOK = 2;
+
+        boolean hasEvents() {
+            return last > 0;
+        }
 
         /** Finds the last write in a partition. */
         static CompletableFuture<LastWrite> in(CassandraSession session, Place place) {
@@ -220,11 +234,12 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 long sequenceNr = row.getLong("sequence_nr");
                 long millis = row.getLong("timestamp");
                 if (write.equals(NONE)) {
-                    write = new LastWrite(sequenceNr, sequenceNr, millis);
-                } else if (write.millis() == millis) {
-                    write = new LastWrite(sequenceNr, write.last(), millis);
-                } else {
+                    write = new LastWrite(0, 0, millis);
+                } else if (write.millis() != millis) {
                     return completedFuture(write);
+                }
+                if (!Bookkeeping.matches(row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
+                    write = new LastWrite(sequenceNr, Math.max(sequenceNr, write.last()), millis);
                 }
             }
             LastWrite soFar = write;

@@ -7,10 +7,13 @@ import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 
 /** The event index, kept in Cassandra tables. */
 final class EventIndexTables implements EventIndex {
@@ -24,6 +27,7 @@ final class EventIndexTables implements EventIndex {
             "INSERT INTO ${keyspace}.news_second (entity_type, day, second) VALUES (?, ?, ?)";
     private static final String TELL = "INSERT INTO ${keyspace}.news"
             + " (entity_type, second, slice_group, persistence_id, first_nr, last_nr) VALUES (?, ?, ?, ?, ?, ?)";
+    private static final String TELL_AGAIN = TELL + " USING TIMESTAMP ?";
     private static final String CLOSED = "SELECT second FROM ${keyspace}.news_closed WHERE entity_type = ?";
     /** The latest timestamp counts. With the second as its own timestamp nobody can open what another has closed. */
     private static final String CLOSE =
@@ -33,6 +37,29 @@ final class EventIndexTables implements EventIndex {
             + " WHERE entity_type = ? AND day = ? AND second >= ? AND second <= ? LIMIT 1";
     private static final String TOLD = "SELECT persistence_id, first_nr, last_nr FROM ${keyspace}.news"
             + " WHERE entity_type = ? AND second = ? AND slice_group = ?";
+
+    private static final String TOLD_OF_ENTITY = "SELECT first_nr, last_nr, WRITETIME(last_nr) FROM ${keyspace}.news"
+            + " WHERE entity_type = ? AND second = ? AND slice_group = ? AND persistence_id = ? AND first_nr <= ?"
+            + " ORDER BY persistence_id DESC, first_nr DESC LIMIT 1";
+
+    /**
+     * An entry that recovery adds has the time of the original write in milliseconds as its cell timestamp, where all
+     * others have the present time in microseconds. This limit, the year 2001 in microseconds, separates the two.
+     */
+    private static final long MIN_REGULAR_TIMESTAMP = 1_000_000_000_000_000L;
+
+    /** A write is normally listed under its own second, and a little later if that one was already closed. */
+    private static final int MAX_LISTING_DELAY_SECONDS = 2;
+
+    private static final int MAX_CACHED_PARTITIONS = 256;
+
+    private record Partition(String type, long second, int group) {}
+
+    /**
+     * The most recently read partitions, oldest first. Every stripe needs every partition of a second, so the readers
+     * of one node share the queries. A second is read only after it was closed, which makes any one read complete.
+     */
+    private final Map<Partition, CompletableFuture<List<Told>>> recentReads = new LinkedHashMap<>();
 
     private final CassandraSession session;
     /** The last second of each entity type that readers can find. */
@@ -45,9 +72,56 @@ final class EventIndexTables implements EventIndex {
     @Override
     public CompletableFuture<Boolean> tell(Told told) {
         String id = told.persistenceId();
-        int group = Slices.of(id) / SLICES_PER_GROUP;
-        return session.execute(TELL, told.type(), told.second(), group, id, told.first(), told.last())
+        return session.execute(TELL, told.type(), told.second(), groupOf(id), id, told.first(), told.last())
                 .thenCombine(tellSecond(told.type(), told.second()), (one, other) -> true);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> tellAgain(Told told, long storedMillis) {
+        String id = told.persistenceId();
+        return session.execute(
+                        TELL_AGAIN,
+                        told.type(),
+                        told.second(),
+                        groupOf(id),
+                        id,
+                        told.first(),
+                        told.last(),
+                        storedMillis)
+                .thenCombine(tellSecond(told.type(), told.second()), (one, other) -> true);
+    }
+
+    /** Returns whether recovery added this entry for a write that is also listed under an earlier second. */
+    CompletableFuture<Boolean> isDuplicate(Told told) {
+        return timestampOfEntry(told, told.second()).thenCompose(timestamp -> {
+            CompletableFuture<Boolean> isListed = completedFuture(false);
+            if (timestamp.isEmpty() || timestamp.getAsLong() >= MIN_REGULAR_TIMESTAMP) {
+                return isListed;
+            }
+            long storedSecond = timestamp.getAsLong() / 1000;
+            long lastSecond = Math.min(storedSecond + MAX_LISTING_DELAY_SECONDS, told.second() - 1);
+            for (long second = storedSecond; second <= lastSecond; second++) {
+                isListed = isListed.thenCombine(
+                        timestampOfEntry(told, second), (found, entry) -> found || entry.isPresent());
+            }
+            return isListed;
+        });
+    }
+
+    /** Returns the cell timestamp of the entry that lists the same events under {@code second}, if there is one. */
+    private CompletableFuture<OptionalLong> timestampOfEntry(Told told, long second) {
+        String id = told.persistenceId();
+        return session.execute(TOLD_OF_ENTITY, told.type(), second, groupOf(id), id, told.first())
+                .thenApply(rows -> {
+                    Row row = rows.one();
+                    return row != null && row.getLong(1) >= told.last()
+                            ? OptionalLong.of(row.getLong(2))
+                            : OptionalLong.empty();
+                });
+    }
+
+    private static int groupOf(String persistenceId) {
+        return Slices.of(persistenceId) / SLICES_PER_GROUP;
     }
 
     private CompletableFuture<Boolean> tellSecond(String type, long second) {
@@ -87,31 +161,43 @@ final class EventIndexTables implements EventIndex {
 
     @Override
     public CompletableFuture<List<Told>> in(String type, long second, Slices slices) {
-        List<Told> all = new ArrayList<>();
-        CompletableFuture<?> read = completedFuture(true);
-        int lastGroup = slices.last() / SLICES_PER_GROUP;
-        for (int group = slices.first() / SLICES_PER_GROUP; group <= lastGroup; group++) {
-            int current = group;
-            read = read.thenCompose(before -> session.execute(TOLD, type, second, current))
-                    .thenCompose(page -> collect(page, slices, second, all));
-        }
-        return read.thenApply(done -> {
-            all.sort(Told.ORDER);
-            return List.copyOf(all);
-        });
+        List<CompletableFuture<List<Told>>> groups = IntStream.rangeClosed(
+                        slices.first() / SLICES_PER_GROUP, slices.last() / SLICES_PER_GROUP)
+                .mapToObj(group -> read(new Partition(type, second, group)))
+                .toList();
+        return CompletableFuture.allOf(groups.toArray(CompletableFuture[]::new))
+                .thenApply(done -> groups.stream()
+                        .flatMap(group -> group.join().stream())
+                        .filter(told -> isIn(slices, told))
+                        .sorted(Told.ORDER)
+                        .toList());
     }
 
-    private static CompletableFuture<Boolean> collect(
-            AsyncResultSet page, Slices slices, long second, List<Told> into) {
-        for (Row row : page.currentPage()) {
-            String persistenceId = row.getString("persistence_id");
-            int slice = Slices.of(persistenceId);
-            if (slice >= slices.first() && slice <= slices.last()) {
-                into.add(new Told(second, persistenceId, row.getLong("first_nr"), row.getLong("last_nr")));
+    private static boolean isIn(Slices slices, Told told) {
+        int slice = Slices.of(told.persistenceId());
+        return slice >= slices.first() && slice <= slices.last();
+    }
+
+    private synchronized CompletableFuture<List<Told>> read(Partition partition) {
+        CompletableFuture<List<Told>> entries = recentReads.get(partition);
+        if (entries == null || entries.isCompletedExceptionally()) {
+            entries = session.execute(TOLD, partition.type(), partition.second(), partition.group())
+                    .thenCompose(page -> collect(page, partition.second(), new ArrayList<>()));
+            recentReads.put(partition, entries);
+            if (recentReads.size() > MAX_CACHED_PARTITIONS) {
+                recentReads.remove(recentReads.keySet().iterator().next());
             }
         }
+        return entries;
+    }
+
+    private static CompletableFuture<List<Told>> collect(AsyncResultSet page, long second, List<Told> into) {
+        for (Row row : page.currentPage()) {
+            into.add(
+                    new Told(second, row.getString("persistence_id"), row.getLong("first_nr"), row.getLong("last_nr")));
+        }
         return page.hasMorePages()
-                ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> collect(next, slices, second, into))
-                : completedFuture(true);
+                ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> collect(next, second, into))
+                : completedFuture(into);
     }
 }

@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.plugin.Bookkeeping;
 import dev.muster.persistence.plugin.Encoded;
 import dev.muster.persistence.plugin.EncodedEvent;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
@@ -27,12 +28,13 @@ final class EventTable {
                 WHERE chain.sequence_nr > ?2 AND chain.is_kept)
             """;
 
-    /** An event and those of its entity before it, at most {@code ?2} in all. */
+    /** An event and those of its entity before it, at most {@code ?2} in all, that are above the ordinal {@code ?3}. */
     private static final String OLDER = """
             WITH RECURSIVE older (ordinal, previous) AS (
                 SELECT ordinal, previous FROM event WHERE ordinal = ?1
                 UNION ALL
                 SELECT event.ordinal, event.previous FROM older CROSS JOIN event ON event.ordinal = older.previous
+                WHERE older.previous > ?3
                 LIMIT ?2)
             """;
 
@@ -44,6 +46,14 @@ final class EventTable {
 
     /** Which events to replay, and how many of them at most. */
     record Range(String persistenceId, long fromSequenceNr, long toSequenceNr, long most) {}
+
+    /**
+     * The ordinals at which a deletion leaves {@link Tombstones}.
+     *
+     * @param lastEntry the last entry to delete; 0 if there is none
+     * @param lastEvent the last event among the deleted entries, counting earlier deletions; 0 if there is none
+     */
+    record Deletion(long lastEntry, long lastEvent) {}
 
     /** An entity's key, and where its last event stands. */
     private record Tail(long entity, long ordinal, long sequenceNr) {}
@@ -97,25 +107,53 @@ final class EventTable {
         }
     }
 
+    /** Locates the deletion of an entity's entries up to a sequence number. */
+    static Deletion planDeletion(Statements statements, String persistenceId, long toSequenceNr) throws SQLException {
+        long lastEntry = ordinalOf(statements, persistenceId, toSequenceNr);
+        long lastEvent = statements.number(
+                """
+                WITH RECURSIVE back (ordinal, previous, is_event) AS (
+                    SELECT 0, ?1, 0
+                    UNION ALL
+                    SELECT event.ordinal, event.previous, CASE WHEN payload IS NULL THEN adapter_manifest <> ?2
+                        ELSE serializer_id <> ?3 OR serializer_manifest = ?4 END
+                    FROM back CROSS JOIN event ON event.ordinal = back.previous WHERE NOT back.is_event)
+                SELECT ordinal FROM back WHERE is_event""", lastEntry, Tombstones.SILENT, Bookkeeping.SERIALIZER_ID, Bookkeeping.EVENT_MANIFEST);
+        return new Deletion(lastEntry, lastEvent);
+    }
+
     /**
-     * Deletes an event and some of those before it. That one stays without its payload, as a sign for readers; from then on the others count
-     * as deleted, too, and it knows where those stand that are still there.
+     * Carries out one portion of a deletion. The first portion writes the tombstones, so all entries count as deleted
+     * from then on. Each tombstone points to the rows that remain to be removed.
      *
-     * @return whether none of them are
+     * @return whether the deletion is complete
      */
-    static boolean delete(Statements statements, String persistenceId, long heldEpoch, long ordinal)
+    static boolean delete(Statements statements, String persistenceId, long heldEpoch, Deletion deletion)
             throws SQLException {
         guarded(statements, persistenceId, heldEpoch);
-        long rest = statements.number(OLDER + "SELECT previous FROM older ORDER BY ordinal LIMIT 1", ordinal, PORTION);
+        if (deletion.lastEntry() != deletion.lastEvent()) {
+            statements.update(
+                    "UPDATE event SET adapter_manifest = ? WHERE ordinal = ?", Tombstones.SILENT, deletion.lastEntry());
+            boolean isTailRemoved = removePortion(statements, deletion.lastEntry(), deletion.lastEvent());
+            return removePortion(statements, deletion.lastEvent(), 0) && isTailRemoved;
+        }
+        return removePortion(statements, deletion.lastEvent(), 0);
+    }
+
+    /** Turns a row into a tombstone and removes rows between it and {@code floor}. Returns whether none are left. */
+    private static boolean removePortion(Statements statements, long ordinal, long floor) throws SQLException {
+        long rest = statements.number(
+                OLDER + "SELECT previous FROM older ORDER BY ordinal LIMIT 1", ordinal, PORTION, floor);
         statements.update(
                 OLDER + "DELETE FROM event WHERE ordinal IN (SELECT ordinal FROM older WHERE ordinal < ?1)",
                 ordinal,
-                PORTION);
+                PORTION,
+                floor);
         statements.update("""
                 UPDATE event SET previous = ?2, payload = NULL, serializer_id = NULL, serializer_manifest = NULL,
                     metadata_serializer_id = NULL, metadata_manifest = NULL, metadata = NULL
                 WHERE ordinal = ?1""", ordinal, rest);
-        return rest == 0;
+        return rest <= floor;
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.Encoded;
+import dev.muster.persistence.plugin.Stripe;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -32,7 +33,7 @@ final class LogTable {
      *
      * @param idPrefix what their persistence ids begin with; ends with {@code |}
      */
-    record Choice(String idPrefix, Slices slices) {}
+    record Choice(String idPrefix, Slices slices, Stripe stripe) {}
 
     /** Some events, and the number up to which there is none that is not among them. */
     record Page(long readTo, List<EntityEvent<Object>> events) {}
@@ -73,14 +74,18 @@ final class LogTable {
                 SELECT ordinal, persistence_id, sequence_nr, timestamp, serializer_id, serializer_manifest, payload,
                     length(payload)
                 FROM event CROSS JOIN entity USING (entity)
-                WHERE ordinal > ? AND ordinal <= ? AND slice BETWEEN ? AND ? AND substr(persistence_id, 1, ?) = ?
+                WHERE ordinal > ? AND ordinal <= ? AND slice BETWEEN ? AND ? AND slice % ? = ?
+                    AND substr(persistence_id, 1, ?) = ? AND (payload IS NOT NULL OR adapter_manifest <> ?)
                 ORDER BY ordinal LIMIT ?""",
                 ordinal,
                 last,
                 choice.slices().first(),
                 choice.slices().last(),
+                choice.stripe().count(),
+                choice.stripe().index(),
                 choice.idPrefix().length(),
                 choice.idPrefix(),
+                Tombstones.SILENT,
                 PAGE)) {
             long bytes = 0;
             while (rows.next()) {

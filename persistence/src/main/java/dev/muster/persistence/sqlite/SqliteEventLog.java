@@ -4,6 +4,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.plugin.Stripe;
 import dev.muster.persistence.sqlite.LogTable.Choice;
 import dev.muster.persistence.sqlite.LogTable.Page;
 import java.time.Duration;
@@ -46,7 +47,15 @@ public final class SqliteEventLog implements EventLog {
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after) {
-        Choice choice = new Choice(entityType + "|", slices);
+        return events(new Choice(entityType + "|", slices, Stripe.ALL), after);
+    }
+
+    @Override
+    public Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
+        return events(new Choice(entityType + "|", Slices.ALL, new Stripe(stripe, stripes)), after);
+    }
+
+    private Source<EntityEvent<Object>, NotUsed> events(Choice choice, EventOffset after) {
         return Source.lazyCompletionStage(() -> store.read(statements -> LogTable.positionOf(statements, after)))
                 .flatMapConcat(start -> Source.unfoldAsync(start, from -> next(choice, from)))
                 .mapConcat(events -> events);

@@ -52,8 +52,8 @@ public final class SqliteJournal extends AsyncWriteJournal {
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
         long heldEpoch = heldEpoch(persistenceId);
         CompletableFuture<Boolean> deletion = store.read(
-                        statements -> EventTable.ordinalOf(statements, persistenceId, toSequenceNr))
-                .thenCompose(ordinal -> delete(persistenceId, heldEpoch, toSequenceNr, ordinal));
+                        statements -> EventTable.planDeletion(statements, persistenceId, toSequenceNr))
+                .thenCompose(plan -> delete(persistenceId, heldEpoch, toSequenceNr, plan));
         return Stages.doneForPekko(EncodedWrites.counted(metrics, deletion, 0));
     }
 
@@ -89,16 +89,17 @@ public final class SqliteJournal extends AsyncWriteJournal {
     }
 
     /** Deletes an event and all before it, in portions between which others can write. */
-    private CompletableFuture<Boolean> delete(String persistenceId, long heldEpoch, long toSequenceNr, long ordinal) {
+    private CompletableFuture<Boolean> delete(
+            String persistenceId, long heldEpoch, long toSequenceNr, EventTable.Deletion plan) {
         return store.write(statements -> {
                     if (toSequenceNr < Long.MAX_VALUE) {
                         EventTable.countOnFrom(statements, persistenceId, heldEpoch, toSequenceNr);
                     }
-                    return EventTable.delete(statements, persistenceId, heldEpoch, ordinal);
+                    return EventTable.delete(statements, persistenceId, heldEpoch, plan);
                 })
                 .thenCompose(isDone -> isDone
                         ? CompletableFuture.completedFuture(true)
-                        : delete(persistenceId, heldEpoch, toSequenceNr, ordinal));
+                        : delete(persistenceId, heldEpoch, toSequenceNr, plan));
     }
 
     private long heldEpoch(String persistenceId) {

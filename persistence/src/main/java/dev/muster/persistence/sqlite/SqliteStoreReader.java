@@ -3,6 +3,7 @@ package dev.muster.persistence.sqlite;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.Encoded;
+import dev.muster.persistence.plugin.Stripe;
 import dev.muster.persistence.reading.StoreReader;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -111,7 +112,7 @@ public final class SqliteStoreReader extends StoreReader {
 
     @Override
     public Page events(String entityType, EventOffset after) {
-        LogTable.Choice choice = new LogTable.Choice(entityType + "|", Slices.ALL);
+        LogTable.Choice choice = new LogTable.Choice(entityType + "|", Slices.ALL, Stripe.ALL);
         return await(store.read(statements -> {
             long end = LogTable.highest(statements);
             LogTable.Page page =

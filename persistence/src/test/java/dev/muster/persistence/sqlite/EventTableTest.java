@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.persistence.plugin.Bookkeeping;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
@@ -34,7 +35,7 @@ class EventTableTest {
 
     @Test
     void many_events_are_deleted_in_portions_and_none_of_them_counts_any_more_after_the_first() throws SQLException {
-        boolean isDone = EventTable.delete(statements, ID, EPOCH, EventTable.ordinalOf(statements, ID, 4000));
+        boolean isDone = EventTable.delete(statements, ID, EPOCH, EventTable.planDeletion(statements, ID, 4000));
 
         assertThat(isDone).isFalse();
         assertThat(events()).isBetween(4000L, 4999L);
@@ -43,8 +44,8 @@ class EventTableTest {
 
     @Test
     void a_deletion_goes_on_with_what_one_before_it_has_left() throws SQLException {
-        EventTable.delete(statements, ID, EPOCH, EventTable.ordinalOf(statements, ID, 4000));
-        long last = EventTable.ordinalOf(statements, ID, 4900);
+        EventTable.delete(statements, ID, EPOCH, EventTable.planDeletion(statements, ID, 4000));
+        EventTable.Deletion last = EventTable.planDeletion(statements, ID, 4900);
 
         int portions = 1;
         while (!EventTable.delete(statements, ID, EPOCH, last)) {
@@ -53,6 +54,23 @@ class EventTableTest {
 
         assertThat(portions).isEqualTo(4);
         assertThat(events()).as("the last deleted one and those after it").isEqualTo(101);
+    }
+
+    @Test
+    void a_long_run_of_bookkeeping_is_deleted_in_portions_and_leaves_two_tombstones() throws SQLException {
+        statements.update("UPDATE event SET serializer_id = ? WHERE ordinal > 1500", Bookkeeping.SERIALIZER_ID);
+        EventTable.Deletion deletion = EventTable.planDeletion(statements, ID, 4900);
+
+        int portions = 1;
+        while (!EventTable.delete(statements, ID, EPOCH, deletion)) {
+            portions++;
+        }
+
+        assertThat(deletion).isEqualTo(new EventTable.Deletion(4900, 1500));
+        assertThat(portions).isEqualTo(4);
+        assertThat(events()).isEqualTo(102);
+        assertThat(statements.number("SELECT count(*) FROM event WHERE payload IS NULL"))
+                .isEqualTo(2);
     }
 
     private long events() throws SQLException {

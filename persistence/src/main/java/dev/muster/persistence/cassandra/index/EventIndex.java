@@ -49,6 +49,14 @@ public interface EventIndex {
     /** Adds an entry; done when all readers that come now will find it. */
     CompletableFuture<Boolean> tell(Told told);
 
+    /**
+     * Adds an entry for a write that has probably been indexed before. An index may use the time of that write to
+     * recognize the entry as a duplicate.
+     */
+    default CompletableFuture<Boolean> tellAgain(Told told, long storedMillis) {
+        return tell(told);
+    }
+
     /** The last second of a type that is closed. */
     CompletableFuture<Long> closed(String type);
 

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /**
  * Adds events to the {@link EventIndex} while they are being stored. A write is acknowledged only once it is stored
@@ -50,21 +51,32 @@ public final class IndexWriter {
      */
     public CompletableFuture<Boolean> tell(
             WriteClock writeClock, long first, long last, CompletableFuture<Boolean> storing) {
-        return tell(writeClock, first, last, storing, 0);
+        return tell(index::tell, writeClock, first, last, storing, 0);
+    }
+
+    /** Indexes the last write of a recovered entity again, because its writer may have died before indexing it. */
+    public CompletableFuture<Boolean> tellAgain(WriteClock writeClock, long first, long last, long storedMillis) {
+        return tell(told -> index.tellAgain(told, storedMillis), writeClock, first, last, completedFuture(true), 0);
     }
 
     private CompletableFuture<Boolean> tell(
-            WriteClock writeClock, long first, long last, CompletableFuture<Boolean> storing, int failures) {
+            Function<Told, CompletableFuture<Boolean>> insert,
+            WriteClock writeClock,
+            long first,
+            long last,
+            CompletableFuture<Boolean> storing,
+            int failures) {
         String type = writeClock.type();
         long open = Math.max(clock.millis() / 1000, look(type).known() + 1);
         // If seconds are closed before an entry can be written, a later one gives more time.
         long second = writeClock.secondFrom(open + failures / 2);
-        CompletableFuture<Boolean> telling = index.tell(new Told(second, writeClock.persistenceId(), first, last));
+        CompletableFuture<Boolean> telling = insert.apply(new Told(second, writeClock.persistenceId(), first, last));
         // In this order, as what became of the events matters more to their writer if both fail.
         return storing.thenCombine(telling, (stored, told) -> stored)
                 .thenCompose(stored -> look(type).closed())
-                .thenCompose(closed ->
-                        second > closed ? completedFuture(true) : tell(writeClock, first, last, storing, failures + 1));
+                .thenCompose(closed -> second > closed
+                        ? completedFuture(true)
+                        : tell(insert, writeClock, first, last, storing, failures + 1));
     }
 
     private Look look(String type) {

@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite.rescue;
 
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.sqlite.Tombstones;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -25,9 +26,12 @@ final class Chains {
     private static final List<String> CLEAN = List.of(
             """
             CREATE TEMP TABLE deleted AS
-            SELECT entity, max(ordinal) AS ordinal FROM event WHERE payload IS NULL GROUP BY entity""",
+            SELECT entity, max(ordinal) AS ordinal, max(iif(adapter_manifest = '%s', 0, ordinal)) AS gap_ordinal
+            FROM event WHERE payload IS NULL GROUP BY entity""".formatted(Tombstones.SILENT),
             "CREATE INDEX temp.deleted_of ON deleted (entity)",
-            "DELETE FROM event WHERE ordinal < (SELECT ordinal FROM deleted WHERE deleted.entity = event.entity)",
+            """
+            DELETE FROM event WHERE EXISTS (SELECT 1 FROM deleted
+                WHERE deleted.entity = event.entity AND event.ordinal < deleted.ordinal AND event.ordinal <> gap_ordinal)""",
             """
             DELETE FROM event WHERE ordinal IN (
                 SELECT ordinal FROM (

@@ -1,0 +1,28 @@
+package dev.muster.persistence.plugin;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes the journal entries that hold an entity's stored replies, messages and reminders. They are not events, so
+ * deleting them must not show as a gap in the event log.
+ *
+ * <p>The sharding module writes these entries, and the two modules do not depend on each other. The serializer id and
+ * the manifests are part of the stored format, so they cannot change.
+ */
+public final class Bookkeeping {
+    /** The id of the sharding module's envelope serializer. */
+    public static final int SERIALIZER_ID = 1_771_001;
+
+    /** The only manifest of that serializer that holds a user's event. */
+    public static final String EVENT_MANIFEST = "E";
+
+    private Bookkeeping() {}
+
+    public static boolean matches(Encoded payload) {
+        return matches(payload.serializerId(), payload.manifest());
+    }
+
+    public static boolean matches(@Nullable Integer serializerId, @Nullable String manifest) {
+        return serializerId != null && serializerId == SERIALIZER_ID && !EVENT_MANIFEST.equals(manifest);
+    }
+}
