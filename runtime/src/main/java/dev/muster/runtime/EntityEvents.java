@@ -42,7 +42,10 @@ public final class EntityEvents<V> {
         return new EntityEvents<>(log, sharding, type, some);
     }
 
-    /** All that were stored after {@code offset}, and whatever is stored later. The stream ends only when it fails. */
+    /**
+     * Returns the events stored after {@code offset}, including future ones; the stream ends only when it fails. Stored
+     * replies, messages and reminders are left out, and deleting them causes no {@linkplain EntityEvent#isGap gap}.
+     */
     @SuppressWarnings("unchecked") // the protocol of an entity type with events V decodes nothing else
     public Source<EntityEvent<V>, NotUsed> after(EventOffset offset) {
         return log.events(sharding.storedName(type), slices, offset)

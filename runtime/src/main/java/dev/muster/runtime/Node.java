@@ -305,6 +305,10 @@ public final class Node implements AutoCloseable {
         closing.close();
     }
 
+    Sharding sharding() {
+        return parts.sharding;
+    }
+
     private static Node open(
             Launch planned, Consumers consumers, Coordination.@Nullable Setup setup, BiConsumer<Node, Routes> pages) {
         long beginNanos = System.nanoTime();
@@ -324,7 +328,7 @@ public final class Node implements AutoCloseable {
         Closing closing = new Closing();
         try {
             Node node = new Node(NodeParts.open(launch, closing), closing, consumers, setup, pages);
-            consumers.attach(node, node.parts.sharding::storedName);
+            consumers.attach(node, node.sharding());
             node.pages.serve(closing);
             node.parts.join(deadline);
             consumers.start(node);
@@ -492,13 +496,13 @@ public final class Node implements AutoCloseable {
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
-            return add(ConsumerDefinition.intoEntities(name, type, node -> node.eventsOf(type), function));
+            return add(ConsumerDefinition.intoEntities(name, type, function));
         }
 
         /** Writes to an SQL database because of events of entities; see {@link Sql}. */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Sql<V> database) {
-            return add(ConsumerDefinition.intoSql(name, type, node -> node.eventsOf(type), database));
+            return add(ConsumerDefinition.intoSql(name, type, database));
         }
 
         /**
@@ -507,7 +511,7 @@ public final class Node implements AutoCloseable {
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
-            return add(ConsumerDefinition.calling(name, type, node -> node.eventsOf(type), function));
+            return add(ConsumerDefinition.calling(name, type, function));
         }
 
         private Builder add(ConsumerDefinition<?> consumer) {

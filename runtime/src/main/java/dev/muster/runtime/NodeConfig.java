@@ -10,6 +10,7 @@ import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.WrittenContacts;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.admin.AdminRoutes;
+import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
 import dev.muster.runtime.join.JoinCheck;
@@ -69,6 +70,7 @@ final class NodeConfig {
         roles.add(MessageRoles.of(merged));
         roles.add(MessageRoles.STORED_MESSAGES);
         roles.add(MessageRoles.STORED_TRACES);
+        roles.add(Consumers.STRIPES_ROLE);
         roles.add(AdminRoutes.ROLE);
         roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
         required.put(ROLES, List.copyOf(roles));

@@ -69,6 +69,11 @@ final class NodeMetrics {
                 "Shares of a consumer on this node that stand still because of a failure.",
                 "consumer",
                 consumers.failing());
+        add(
+                "muster_consumer_failures_total",
+                "Failed attempts of a consumer on this node to read or handle events.",
+                "consumer",
+                consumers.failures());
         journal(JournalMetrics.of(node.system()));
         journalSize();
         stores(StoreHealth.of(node.system()).faults());

@@ -3,6 +3,7 @@ package dev.muster.sharding;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.Turn;
+import dev.muster.sharding.handoff.Drainable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -28,6 +29,9 @@ public abstract class Entity<E extends Entity<E>> {
     protected Entity() {
         behavior = new EntityBehavior(getClass().getSimpleName(), this::onActivate, this::onPassivate);
         timers = new BehaviorTimers<>(behavior.turn());
+        if (this instanceof Drainable drainable) {
+            behavior.setDrainable(drainable);
+        }
     }
 
     /**

@@ -1,13 +1,13 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.References;
 import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.codec.WireCodec;
+import dev.muster.sharding.delivery.EntityName;
 import dev.muster.sharding.entity.Courier;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.inspection.StoredTypes;
@@ -18,7 +18,6 @@ import dev.muster.sharding.routing.ShardingNode;
 import dev.muster.sharding.routing.StoredMessages;
 import dev.muster.sharding.storage.Rebuilds;
 import dev.muster.sharding.storage.StoredLedger;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The entities of one node: starts their hosting and hands out references. Thread safe. */
 public final class Sharding implements AutoCloseable {
-    private static final int LONGEST_ID_BYTES = 1024;
 
     private final ProtocolTable protocol;
     private final Map<Class<?>, Region> regions;
@@ -254,24 +252,7 @@ public final class Sharding implements AutoCloseable {
         return region;
     }
 
-    @SuppressWarnings("ConstantValue") // callers may not have a null checker
     static String checked(String id) {
-        if (id == null || id.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "an entity id must have at least one character, was " + (id == null ? "null" : "empty"));
-        }
-        if (id.length() > LONGEST_ID_BYTES) {
-            throw tooLong(id.length());
-        }
-        int bytes = Unicode.requireWellFormed("an entity id", id).getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > LONGEST_ID_BYTES) {
-            throw tooLong(bytes);
-        }
-        return id;
-    }
-
-    private static IllegalArgumentException tooLong(int bytes) {
-        return new IllegalArgumentException(
-                "an entity id must have at most " + LONGEST_ID_BYTES + " bytes, had " + bytes + " or more");
+        return EntityName.requireValidId(id);
     }
 }

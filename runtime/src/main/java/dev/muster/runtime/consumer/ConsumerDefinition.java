@@ -1,24 +1,21 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
-import dev.muster.runtime.EntityEvents;
 import dev.muster.runtime.Node;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 
 /**
- * A consumer as a node was told of it.
+ * A consumer as it was given to the node's builder.
  *
- * @param name under which its place in the log is stored
+ * @param name under which its offsets are stored
  * @param type of the entities whose events it reads
- * @param events of a node that has started
- * @param target of the same node
+ * @param target creates the target from a started node and the consumer's threads
  */
-public record ConsumerDefinition<V>(
-        String name, Class<?> type, Function<Node, EntityEvents<V>> events, Function<Node, Target<V>> target) {
+public record ConsumerDefinition<V>(String name, Class<?> type, BiFunction<Node, Executor, Target<V>> target) {
     private static final String NAME = "[A-Za-z0-9_.-]{1,100}";
 
     /** Checks the name. */
@@ -29,33 +26,22 @@ public record ConsumerDefinition<V>(
         }
     }
 
-    /** One that sends messages to entities. */
+    /** Defines a consumer that sends messages to entities. */
     public static <V> ConsumerDefinition<V> intoEntities(
-            String name,
-            Class<?> type,
-            Function<Node, EntityEvents<V>> events,
-            BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
+            String name, Class<?> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
         return new ConsumerDefinition<>(
-                name, type, events, node -> new InTurn<>(blocking(node), new IntoEntities<>(node, function)));
+                name, type, (node, threads) -> new InTurn<>(threads, new IntoEntities<>(node, threads, function)));
     }
 
-    /** One that writes to an SQL database. */
-    public static <V> ConsumerDefinition<V> intoSql(
-            String name, Class<?> type, Function<Node, EntityEvents<V>> events, Sql<V> sql) {
-        return new ConsumerDefinition<>(name, type, events, node -> new IntoSql<>(blocking(node), sql));
+    /** Defines a consumer that writes to an SQL database. */
+    public static <V> ConsumerDefinition<V> intoSql(String name, Class<?> type, Sql<V> sql) {
+        return new ConsumerDefinition<>(name, type, (node, threads) -> new IntoSql<>(threads, sql));
     }
 
-    /** One that does anything. */
+    /** Defines a consumer that calls a function at least once for each event. */
     public static <V> ConsumerDefinition<V> calling(
-            String name,
-            Class<?> type,
-            Function<Node, EntityEvents<V>> events,
-            Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
+            String name, Class<?> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
         return new ConsumerDefinition<>(
-                name, type, events, node -> new InTurn<>(blocking(node), (part, run, event) -> function.apply(event)));
-    }
-
-    private static Executor blocking(Node node) {
-        return node.system().dispatchers().lookup(DispatcherSelector.blocking());
+                name, type, (node, threads) -> new InTurn<>(threads, (part, run, event) -> function.apply(event)));
     }
 }

@@ -6,6 +6,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.forwarding.Letter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,9 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -30,7 +35,8 @@ import java.util.function.Function;
  * assertThat(mailer.sent()).hasSize(1);
  * }</pre>
  *
- * <p>The function runs on the caller's thread, which waits for its stages, a minute at most. Not thread safe.
+ * <p>The function runs on the caller's thread, which waits up to a minute for each of its stages. Messages to entities are
+ * checked as on a node, so one that cannot be encoded fails here too. Not thread safe.
  *
  * @param <E> the entity class
  * @param <V> its events
@@ -50,8 +56,11 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     private final Target<V> target;
     private EventOffset reached = EventOffset.START;
 
-    private ConsumerKit(Target<V> target, List<Message> sent) {
-        this.target = target;
+    /** Work for the caller's thread, which stands in for the consumer's own threads. */
+    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+
+    private ConsumerKit(Function<Executor, Target<V>> target, List<Message> sent) {
+        this.target = target.apply(tasks::add);
         this.sent = sent;
     }
 
@@ -61,36 +70,31 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         List<Message> sent = new ArrayList<>();
         Set<String> counted = new HashSet<>();
         InTurn.Handler<V> handler = (part, run, event) -> {
-            List<Message> messages = new ArrayList<>();
-            function.accept(event, new Sender() {
-                @Override
-                public <T extends Entity<T>> void send(Class<T> to, String id, Request<T, ?> message) {
-                    messages.add(new Message(to, id, message));
-                }
-            });
+            List<Message> messages = CollectingSender.collect(function, event, ConsumerKit::message);
             if (!messages.isEmpty() && counted.add(event.key())) {
                 sent.addAll(messages);
             }
             return CompletableFuture.completedFuture(null);
         };
-        return new ConsumerKit<>(new InTurn<>(Runnable::run, handler), sent);
+        return new ConsumerKit<>(thread -> new InTurn<>(thread, handler), sent);
     }
 
     /** One that writes to an SQL database, with the transactions and tables that it has on a node. */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(Class<E> type, Sql<V> database) {
-        return new ConsumerKit<>(new IntoSql<>(Runnable::run, database), List.of());
+        return new ConsumerKit<>(thread -> new IntoSql<>(thread, database), List.of());
     }
 
     /** One that does anything else, at least once. */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
-        return new ConsumerKit<>(new InTurn<>(Runnable::run, (part, run, event) -> function.apply(event)), List.of());
+        return new ConsumerKit<>(
+                thread -> new InTurn<>(thread, (part, run, event) -> function.apply(event)), List.of());
     }
 
     /**
      * Has the consumer handle what an entity has stored since it was read last. The events have the entity's virtual time of this call.
      *
-     * @throws IllegalStateException when the function fails, with the cause; the next call tries that event again, as a node would
+     * @throws IllegalStateException when the function fails, with the key of the event and the cause; the next call tries that event again, as a node would
      * @throws IllegalArgumentException when the entity has fewer events than before, as it was erased
      */
     @SuppressWarnings("unchecked") // an entity of the class E stores events V
@@ -126,21 +130,49 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         return List.copyOf(sent);
     }
 
+    private static <T extends Entity<T>> Message message(Class<T> type, String id, Request<T, ?> request) {
+        Letter.requireSendable(type, id, request);
+        return new Message(type, id, request);
+    }
+
     private void catchUp() {
-        EventOffset from = await(target.open(part, reached));
-        int first = from.equals(EventOffset.START) ? 0 : Integer.parseInt(from.text());
-        if (first == log.size()) {
-            return;
-        }
-        List<EntityEvent<V>> events = List.copyOf(log.subList(first, log.size()));
-        Target.Outcome outcome = await(target.handle(new Batch<>(part, 0, from, events, () -> false, event -> {})));
-        reached = outcome.reached() == null ? from : outcome.reached();
-        if (outcome.failure() != null) {
-            throw new IllegalStateException("the consumer has failed: " + outcome.failure(), outcome.failure());
+        BatchControl control = new BatchControl(() -> false);
+        reached = await(target.open(part, reached), control);
+        int next = reached.equals(EventOffset.START) ? 0 : Integer.parseInt(reached.text());
+        while (next < log.size()) {
+            List<EntityEvent<V>> events =
+                    List.copyOf(log.subList(next, Math.min(log.size(), next + ShareReader.MAX_BATCH_SIZE)));
+            Batch<V> batch = new Batch<>(part, 0, Layout.RANGES, reached, events, control);
+            Target.Outcome outcome = await(target.handle(batch), control);
+            reached = batch.offsetAfter(outcome.handled());
+            next += outcome.handled();
+            Throwable failure = outcome.failure();
+            if (failure != null) {
+                throw new IllegalStateException(
+                        "the consumer has failed at the event [" + log.get(next).key() + "]: "
+                                + Failures.describe(failure),
+                        failure);
+            }
         }
     }
 
-    private static <T> T await(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
+    /** Runs the target's tasks on this thread until the stage completes. */
+    private <T> T await(CompletionStage<T> stage, BatchControl control) {
+        CompletableFuture<T> result = stage.toCompletableFuture();
+        CompletionStage<?> unused = result.whenComplete((value, failure) -> tasks.add(() -> {}));
+        try {
+            while (!result.isDone()) {
+                Runnable task = tasks.poll(1, TimeUnit.MINUTES);
+                if (task == null) {
+                    control.timeOut(new TimeoutException("its stage did not complete within a minute"));
+                } else {
+                    task.run();
+                }
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for the consumer", interrupted);
+        }
+        return result.join();
     }
 }

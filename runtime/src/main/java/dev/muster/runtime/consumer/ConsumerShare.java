@@ -1,41 +1,64 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.runtime.consumer.Target.Outcome;
+import dev.muster.runtime.consumer.LayoutElection.Vote;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.handoff.Drainable;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps one share of a consumer at work, on one node at a time, as any entity is:
+ * Runs one share of a consumer. As an entity it lives on one node at a time and stores its offset as its state. The
+ * work itself is done by a {@link ShareReader} on the consumer's threads, which reports back through pipes.
  *
  * <pre>
- *   opens the log --&gt; reads --&gt; handles --&gt; reads ...
- *        ^              |          |
- *        +-- a pause that grows ---+  when something fails
+ *   OPENING --&gt; READING --&gt; READY --&gt; HANDLING --&gt; READING ...
+ *      ^           |                     |
+ *      +--- BACKING_OFF &lt;--- any failure +
  * </pre>
  *
- * <p>While it is paused it reads ahead, so that it knows how far it is behind, and handles nothing.
+ * <p>A pause or a hand-off halts the reader after the event in progress and holds the share in {@code READY}, where it
+ * knows its lag and handles nothing.
+ *
+ * <p>A failure stays in the report until a retry gets past its cause: the target opens, the failing event is handled,
+ * or the log turns out to have nothing left to handle.
  */
 @Wire("muster-consumer")
-final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Progress> {
+final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Progress> implements Drainable {
     private static final Logger LOG = OneLineLogger.of(ConsumerShare.class);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
-    private static final int MOST_DOUBLINGS = 10;
-    private static final Duration BETWEEN_REPORTS = Duration.ofSeconds(10);
-    /** After so many reports at one event, a minute, people want to know. It is not given up: its function may still be at work. */
+    private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
+    private static final int MAX_DOUBLINGS = 10;
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
+    /** One minute at the same step is reported as a failure. */
     private static final int REPORTS_UNTIL_OVERDUE = 6;
+    /** Five minutes at the same event end the attempt. The limit doubles each time, so slow work still finishes. */
+    private static final int REPORTS_UNTIL_TIMEOUT = 30;
 
     private static final String TRY_AGAIN = "try again";
+
+    private enum Phase {
+        OPENING,
+        READING,
+        READY,
+        HANDLING,
+        BACKING_OFF
+    }
+
+    /** A failure, the phase in which it happened, and the key of the event that caused it, if any. */
+    private record Failure(Phase phase, @Nullable String eventKey, String reason) {}
 
     /**
      * What is stored.
@@ -53,8 +76,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
             return new Progress(offset, run, value);
         }
 
-        Progress setBack() {
-            return new Progress(EventOffset.START.text(), run + 1, isPaused);
+        Progress setBack(long minRun) {
+            return new Progress(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused);
         }
     }
 
@@ -90,7 +113,18 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     /** Sets it back to the start, while it is paused and at rest. */
     record SetBack() implements Command<Void> {}
 
+    /** Like {@link SetBack}, and gives the next run a number that all shares have in common. */
+    record StartRun(long run) implements Command<Void> {}
+
+    record GetRun() implements Command<Long> {}
+
     record GetReport() implements Command<Report> {}
+
+    /** Asks for the share's vote in the {@link LayoutElection}. */
+    record GetVote() implements Command<Vote> {}
+
+    /** The offset to continue from is known. */
+    record Opened(long attempt) implements Command<Void> {}
 
     /** Events were read. */
     record Read(long attempt, Instant firstStoredAt) implements Command<Void> {}
@@ -98,7 +132,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     /** They were handled, or some. */
     record Handled(long attempt, Optional<String> reached, Optional<String> failure) implements Command<Void> {}
 
-    /** Events could not be read. */
+    /** The offset or the events could not be read. */
     record Failed(long attempt, String reason) implements Command<Void> {}
 
     record TryAgain() implements Command<Void> {}
@@ -106,48 +140,51 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     record TellReport() implements Command<Void> {}
 
     private final Consumers consumers;
-    private final Waiting<Void> restless = new Waiting<>();
+    private final Waiting<Void> waitingForRest = new Waiting<>();
+    private @Nullable AttachedConsumer<?> consumer;
+    private @Nullable LayoutElection election;
     private @Nullable ShareReader<?> reader;
-    /** Tells what comes from the present reader from what comes from others, also those of an instance before this one. */
+    /** Identifies the current reader, so that pipes of earlier readers and earlier instances are ignored. */
     private long attempt;
 
-    private boolean hasRead;
-    private boolean isHandling;
-    private int failures;
-    private @Nullable String failure;
+    private Phase phase = Phase.BACKING_OFF;
+    private boolean isDraining;
+    private int failuresInRow;
+    private @Nullable Failure failure;
     private @Nullable Instant waitingSince;
-    /** The key of the event that was being handled at the last report, and at how many before. */
-    private @Nullable String watched;
+    /** The cause of the failure that is being piped back, for the log. Written by the consumer's threads. */
+    private final AtomicReference<@Nullable Throwable> cause = new AtomicReference<>();
 
-    private int reportsAtWatched;
+    /** The event that was in progress at the last report. */
+    private @Nullable String watchedKey;
+    /** Counts the reports since the phase or the event in progress last changed. */
+    private int reportsWithoutProgress;
+
+    private int timeouts;
 
     ConsumerShare(Consumers consumers) {
         super(new Progress(EventOffset.START.text(), 1, false));
         this.consumers = consumers;
         on(Wake.class, wake -> done());
-        on(Pause.class, pause -> save(state().paused(true)).thenDone());
-        on(Rest.class, rest -> isHandling ? replyLater(restless) : done());
-        on(Resume.class, resume -> {
-            handle(false);
-            return save(state().paused(false)).thenDone();
-        });
-        on(SetBack.class, setBack -> setBack());
+        on(Pause.class, pause -> setPaused(true));
+        on(Resume.class, resume -> setPaused(false));
+        on(Rest.class, rest -> rest());
+        on(SetBack.class, setBack -> setBack(0));
+        on(StartRun.class, start -> setBack(start.run()));
+        on(GetRun.class, get -> reply(state().run()));
         on(GetReport.class, get -> reply(report()));
-        on(Read.class, this::read);
-        on(Handled.class, this::handled);
-        on(Failed.class, failed -> {
-            if (failed.attempt() == attempt) {
-                pauseAfter(failed.reason());
-            }
-            return done();
-        });
+        on(GetVote.class, get -> reply(election == null ? Vote.UNKNOWN : election.vote()));
+        on(Opened.class, this::onOpened);
+        on(Read.class, this::onRead);
+        on(Handled.class, this::onHandled);
+        on(Failed.class, this::onFailed);
         on(TryAgain.class, again -> {
             open(state());
             return done();
         });
         on(TellReport.class, tell -> {
             watch();
-            consumers.reported(id(), report());
+            publishReport();
             return done();
         });
     }
@@ -155,136 +192,263 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     @Override
     protected void onActivate() {
         open(state());
-        timers().every("report", BETWEEN_REPORTS, new TellReport());
+        timers().every("report", REPORT_INTERVAL, new TellReport());
     }
 
     @Override
     protected void onPassivate() {
+        onStopped();
+    }
+
+    @Override
+    public boolean drain() {
+        isDraining = true;
+        if (reader != null) {
+            reader.setHalted(true);
+        }
+        return isIdle();
+    }
+
+    @Override
+    public void onStopped() {
         consumers.left(id());
     }
 
-    /** Reads from there, with a reader of its own. Nothing is being handled. */
+    /** An earlier instance of this entity may have left an event in progress on this node. */
+    private boolean isIdle() {
+        return phase != Phase.HANDLING && consumers.idle(id()).isDone();
+    }
+
+    private Effect<Void> setPaused(boolean isPaused) {
+        if (reader != null) {
+            reader.setHalted(isPaused || isDraining);
+        }
+        handleIfReady(isPaused);
+        return save(state().paused(isPaused)).thenDone();
+    }
+
+    private Effect<Void> rest() {
+        if (isIdle()) {
+            waitingForRest.replyAll(null);
+            return done();
+        }
+        if (phase != Phase.HANDLING) {
+            pipe(consumers.idle(id()), idle -> new Rest());
+        }
+        return replyLater(waitingForRest);
+    }
+
+    private Effect<Void> setBack(long minRun) {
+        if (!state().isPaused() || !isIdle()) {
+            return reject("only a consumer that is paused can be set back");
+        }
+        Progress start = state().setBack(minRun);
+        failuresInRow = 0;
+        failure = null;
+        waitingSince = null;
+        election = null;
+        open(start);
+        return save(start).thenDone();
+    }
+
     private void open(Progress from) {
         timers().cancel(TRY_AGAIN);
-        attempt = consumers.nextAttempt();
-        hasRead = false;
-        reader = consumers.reader(id(), from);
-        if (reader == null) {
+        AttachedConsumer<?> attached = consumers.consumerOf(id());
+        consumer = attached;
+        if (attached == null) {
             consumers.misses(id());
-            tryLater("this node was started without this consumer; all nodes must have the same");
-        } else {
-            next(reader);
+            backOff(new Failure(
+                    Phase.OPENING, null, "this node was started without this consumer; all nodes must have the same"));
+            return;
         }
+        if (election == null) {
+            election = attached.newElection();
+        }
+        long current = consumers.nextAttempt();
+        attempt = current;
+        reader = consumers.newReader(attached, id(), from, election);
+        enter(Phase.OPENING);
+        pipe(reader.open(), opened -> new Opened(current), failed -> new Failed(current, describe(failed)));
     }
 
-    private void next(ShareReader<?> from) {
-        long now = attempt;
-        pipe(from.read(), time -> new Read(now, time), failed -> new Failed(now, text(failed)));
-    }
-
-    private Effect<Void> read(Read events) {
-        if (events.attempt() == attempt) {
-            hasRead = true;
-            waitingSince = events.firstStoredAt();
-            handle(state().isPaused());
+    private Effect<Void> onOpened(Opened opened) {
+        if (opened.attempt() == attempt) {
+            clearFailureOf(Phase.OPENING);
+            read();
+            publishReport();
         }
         return done();
     }
 
-    private void handle(boolean isPaused) {
-        if (reader != null && hasRead && !isHandling && !isPaused) {
-            isHandling = true;
-            long now = attempt;
-            pipe(
-                    reader.handle(),
-                    outcome -> handled(now, outcome),
-                    failed -> new Handled(now, Optional.empty(), Optional.of(text(failed))));
+    private void read() {
+        long current = attempt;
+        enter(Phase.READING);
+        pipe(reader().read(), time -> new Read(current, time), failed -> new Failed(current, describe(failed)));
+    }
+
+    private Effect<Void> onRead(Read events) {
+        if (events.attempt() == attempt) {
+            clearFailureOf(Phase.READING);
+            enter(Phase.READY);
+            waitingSince = events.firstStoredAt();
+            handleIfReady(state().isPaused());
         }
-        consumers.reported(id(), report());
+        return done();
     }
 
-    private static Handled handled(long attempt, Outcome outcome) {
-        return new Handled(
-                attempt,
-                Optional.ofNullable(outcome.reached()).map(EventOffset::text),
-                Optional.ofNullable(outcome.failure()).map(ConsumerShare::text));
+    private void handleIfReady(boolean isPaused) {
+        if (phase == Phase.READY && !isPaused && !isDraining) {
+            long current = attempt;
+            enter(Phase.HANDLING);
+            pipe(
+                    reader().handle(),
+                    outcome -> new Handled(
+                            current,
+                            Optional.ofNullable(outcome.reached()).map(EventOffset::text),
+                            Optional.ofNullable(outcome.failure()).map(this::describe)));
+        }
+        publishReport();
     }
 
-    private Effect<Void> handled(Handled events) {
+    private Effect<Void> onHandled(Handled events) {
         if (events.attempt() != attempt) {
             return done();
         }
-        isHandling = false;
-        hasRead = false;
-        watch();
-        restless.replyAll(null);
-        if (events.failure().isPresent()) {
-            failures = events.reached().isPresent() ? 0 : failures;
-            pauseAfter(events.failure().get());
-        } else {
-            failures = 0;
-            failure = null;
-            waitingSince = null;
-            if (reader != null) {
-                next(reader);
-            }
+        waitingForRest.replyAll(null);
+        EntityEvent<?> next = reader().next();
+        if (events.reached().isPresent()) {
+            failuresInRow = 0;
+            clearFailureOf(Phase.HANDLING);
         }
-        consumers.reported(id(), report());
+        if (events.failure().isPresent()) {
+            String key = next == null ? null : next.key();
+            String step = key == null ? "Failed to start" : "Failed to handle the event [" + key + "]";
+            fail(key, step + ": " + events.failure().get());
+        } else {
+            waitingSince = next == null ? null : waitingSince;
+            read();
+            publishReport();
+        }
         return events.reached().isPresent()
                 ? save(state().at(events.reached().get())).thenDone()
                 : done();
     }
 
-    private Effect<Void> setBack() {
-        if (!state().isPaused() || isHandling) {
-            return reject("only a consumer that is paused can be set back");
+    private Effect<Void> onFailed(Failed failed) {
+        if (failed.attempt() == attempt) {
+            String step = phase == Phase.OPENING ? "Failed to read the offset" : "Failed to read the event log";
+            fail(null, step + ": " + failed.reason());
         }
-        Progress start = state().setBack();
-        failures = 0;
-        failure = null;
-        open(start);
-        return save(start).thenDone();
+        return done();
     }
 
-    private void pauseAfter(String reason) {
-        if (!reason.equals(failure)) {
-            LOG.warn("The consumer [{}] stands still, and tries again: [{}]", id(), reason);
-        }
-        tryLater(reason);
+    private String describe(Throwable thrown) {
+        cause.set(thrown);
+        return Failures.describe(thrown);
     }
 
-    private void tryLater(String reason) {
-        failure = reason;
+    private void fail(@Nullable String eventKey, String reason) {
+        Objects.requireNonNull(consumer).failures().increment();
+        Throwable thrown = cause.getAndSet(null);
+        if (failure == null || !failure.reason().equals(reason)) {
+            try {
+                LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
+            } catch (Throwable unprintable) { // Printing the exception calls its methods, which are user code.
+                LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason);
+            }
+        }
+        backOff(new Failure(phase, eventKey, reason));
+    }
+
+    private void backOff(Failure latest) {
+        failure = latest;
         attempt = 0;
-        hasRead = false;
         reader = null;
+        enter(Phase.BACKING_OFF);
         consumers.close(id());
-        Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(failures, MOST_DOUBLINGS));
-        failures++;
-        timers().after(TRY_AGAIN, pause.compareTo(LONGEST_PAUSE) < 0 ? pause : LONGEST_PAUSE, new TryAgain());
-        consumers.reported(id(), report());
+        Duration delay = MIN_BACKOFF.multipliedBy(1L << Math.min(failuresInRow, MAX_DOUBLINGS));
+        failuresInRow++;
+        timers().after(TRY_AGAIN, delay.compareTo(MAX_BACKOFF) < 0 ? delay : MAX_BACKOFF, new TryAgain());
+        publishReport();
     }
 
-    private void watch() {
-        String event = isHandling && reader != null ? reader.inHand() : null;
-        reportsAtWatched = event != null && event.equals(watched) ? reportsAtWatched + 1 : 0;
-        watched = event;
-        if (reportsAtWatched == REPORTS_UNTIL_OVERDUE) {
-            LOG.warn("The consumer [{}] stands still: [{}]", id(), overdue());
+    private void clearFailureOf(Phase passed) {
+        if (failure != null && failure.phase() == passed) {
+            failure = null;
+            LOG.info("The consumer share [{}] has recovered", id());
         }
     }
 
-    private String overdue() {
-        return "it has been at the event [" + watched + "] for more than a minute: its function blocks or has returned"
-                + " a stage that does not complete, or its database does not answer";
+    private void enter(Phase next) {
+        phase = next;
+        watchedKey = null;
+        reportsWithoutProgress = 0;
+    }
+
+    /** Runs at every report, and notices steps that neither succeed nor fail. */
+    private void watch() {
+        String key = keyInProgress();
+        reportsWithoutProgress = Objects.equals(key, watchedKey) ? reportsWithoutProgress + 1 : 0;
+        watchedKey = key;
+        if (phase == Phase.READING && reportsWithoutProgress > 1) {
+            // The log sends no signal when it is healthy and has no events, so a quiet interval stands in for one.
+            clearFailureOf(Phase.READING);
+            clearFailureOf(Phase.HANDLING);
+            failuresInRow = 0;
+            waitingSince = null;
+        }
+        if (isOverdue() && reportsWithoutProgress == REPORTS_UNTIL_OVERDUE) {
+            LOG.warn("The consumer share [{}] is stalled: [{}]", id(), overdueReason());
+        }
+        if (key != null && reportsWithoutProgress >= REPORTS_UNTIL_TIMEOUT << Math.min(timeouts, MAX_DOUBLINGS)) {
+            timeouts++;
+            long minutes = REPORT_INTERVAL.multipliedBy(reportsWithoutProgress).toMinutes();
+            reader().timeOut(new TimeoutException("it did not complete within " + minutes + " minutes"));
+        }
+    }
+
+    private @Nullable String keyInProgress() {
+        EntityEvent<?> event = phase == Phase.HANDLING ? reader().current() : null;
+        return event == null ? null : event.key();
+    }
+
+    private boolean isOverdue() {
+        return (phase == Phase.OPENING || phase == Phase.HANDLING)
+                && reportsWithoutProgress >= REPORTS_UNTIL_OVERDUE
+                && Objects.equals(watchedKey, keyInProgress());
+    }
+
+    private String overdueReason() {
+        return watchedKey == null
+                ? "Waiting for more than a minute to start: the database does not answer, or an earlier call blocks"
+                : "Handling the event [" + watchedKey + "] for more than a minute: the function blocks, its stage does"
+                        + " not complete, or the database does not answer";
     }
 
     private Report report() {
-        String trouble = reportsAtWatched < REPORTS_UNTIL_OVERDUE ? failure : overdue();
-        return new Report(state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(trouble));
+        return new Report(state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(currentFailure()));
     }
 
-    private static String text(Throwable failure) {
-        return failure.getMessage() == null ? failure.getClass().getName() : failure.toString();
+    private @Nullable String currentFailure() {
+        if (isOverdue()) {
+            return overdueReason();
+        }
+        if (failure == null) {
+            return null;
+        }
+        String key = failure.eventKey();
+        boolean isPastEvent = key != null && phase == Phase.HANDLING && reader().isPast(key);
+        return isPastEvent ? null : failure.reason();
+    }
+
+    private void publishReport() {
+        consumers.reported(id(), report());
+    }
+
+    private ShareReader<?> reader() {
+        if (reader == null) {
+            throw new AssertionError("[" + id() + "] is " + phase + " without a reader");
+        }
+        return reader;
     }
 }

@@ -6,11 +6,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How a consumer is doing, wherever in the cluster its shares are.
+ * The status of all shares of a consumer.
  *
- * @param isPaused whether it has been told to handle nothing
- * @param lag for how long the oldest event has waited that it is to handle next; zero if none waits
- * @param failures why shares stand still, by their number from 0; empty if none does
+ * @param isPaused whether the consumer is paused
+ * @param lag how long the oldest unhandled event has waited; zero if there is none
+ * @param failures why shares are stalled, by share number from 0. A reason names the event, as in {@code Order|17#3},
+ *     if one caused it, and disappears once a retry succeeds
  */
 public record ConsumerStatus(boolean isPaused, Duration lag, SortedMap<Integer, String> failures) {
     public ConsumerStatus {

@@ -1,14 +1,15 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.cassandra.CassandraSettings;
-import dev.muster.runtime.EntityEvents;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
+import dev.muster.sharding.Sharding;
 import dev.muster.sharding.forwarding.Forwarder;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,15 +25,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BinaryOperator;
-import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.IntStream;
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** The consumers of one node. Thread safe. */
 public final class Consumers {
+    /** The role of a member that can run consumers whose shares are stripes of slices. */
+    public static final String STRIPES_ROLE = MembershipView.OWN_ROLES + "consumer-stripes";
+
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
     /** A share that has said nothing for so long is not here any more. */
     private static final Duration LATEST_REPORT = Duration.ofSeconds(30);
@@ -47,14 +48,7 @@ public final class Consumers {
     /** Those whose shares have come here in vain. */
     private final Set<String> missing = ConcurrentHashMap.newKeySet();
     /** By their names; empty until there is a node. */
-    private volatile Map<String, Attached<?>> attached = Map.of();
-
-    /**
-     * A consumer of a node that has started.
-     *
-     * @param key its name and the type of the entities, as in {@code bills|Order}
-     */
-    record Attached<V>(String key, ClassicActorSystemProvider system, EntityEvents<V> events, Target<V> target) {}
+    private volatile Map<String, AttachedConsumer<?>> attached = Map.of();
 
     private record Reported(ConsumerShare.Report report, long atNanos) {}
 
@@ -71,19 +65,15 @@ public final class Consumers {
                         EntityType.of(Forwarder.class, Forwarder::new));
     }
 
-    /**
-     * Gets the node that they are to work on, before it joins.
-     *
-     * @param storedNames of entity types; fails for those that the node does not have
-     */
-    public void attach(Node node, Function<Class<?>, String> storedNames) {
-        Map<String, Attached<?>> all = new LinkedHashMap<>();
+    /** Connects the consumers to their node before it joins. Fails if the node lacks one of their entity types. */
+    public void attach(Node node, Sharding sharding) {
+        Map<String, AttachedConsumer<?>> all = new LinkedHashMap<>();
         for (ConsumerDefinition<?> definition : definitions) {
-            String typeName = storedNames.apply(definition.type());
+            String typeName = sharding.storedName(definition.type());
             if (node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA) {
                 requireFence(CassandraSettings.from(node.system().settings().config()), definition.name(), typeName);
             }
-            all.put(definition.name(), attached(definition, node, typeName));
+            all.put(definition.name(), new AttachedConsumer<>(definition, node, sharding));
         }
         attached = all;
     }
@@ -97,19 +87,11 @@ public final class Consumers {
         }
     }
 
-    private static <V> Attached<V> attached(ConsumerDefinition<V> definition, Node node, String typeName) {
-        return new Attached<>(
-                definition.name() + "|" + typeName,
-                node.system(),
-                definition.events().apply(node),
-                definition.target().apply(node));
-    }
-
     /** Sees to it that all shares are at work somewhere. From then on they come by themselves wherever they are needed. */
     public void start(Node node) {
         attached.values()
                 .forEach(consumer ->
-                        parts(consumer).forEach(part -> wake(node, node.entity(ConsumerShare.class, part.id()))));
+                        consumer.parts().forEach(part -> wake(node, node.entity(ConsumerShare.class, part.id()))));
     }
 
     private static void wake(Node node, EntityRef<ConsumerShare> share) {
@@ -120,19 +102,13 @@ public final class Consumers {
         });
     }
 
-    static List<Part> parts(Attached<?> consumer) {
-        return IntStream.range(0, Part.COUNT)
-                .mapToObj(share -> new Part(consumer.key(), share))
-                .toList();
-    }
-
     /**
      * One of them.
      *
      * @throws IllegalArgumentException if the node was not started with it
      */
     public EventConsumer consumer(Node node, String name) {
-        Attached<?> consumer = attached.get(name);
+        AttachedConsumer<?> consumer = attached.get(name);
         if (consumer == null) {
             throw new IllegalArgumentException(
                     "this node has no consumer [" + name + "], only " + attached.keySet() + "; add it at the start");
@@ -140,20 +116,23 @@ public final class Consumers {
         return new EventConsumer(node, consumer);
     }
 
-    /** A new reader for a share, in place of the one before; null if the node does not know the consumer. */
+    /** Returns the consumer that a share belongs to, or null if this node was started without it. */
     @Nullable
-    ShareReader<?> reader(String shareId, ConsumerShare.Progress from) {
-        CompletionStage<?> former = close(shareId);
-        int end = shareId.lastIndexOf('|');
-        for (Attached<?> consumer : attached.values()) {
-            if (consumer.key().equals(shareId.substring(0, end))) {
-                ShareReader<?> reader =
-                        new ShareReader<>(consumer, Integer.parseInt(shareId.substring(end + 1)), from, former);
-                readers.put(shareId, reader);
-                return reader;
-            }
-        }
-        return null;
+    AttachedConsumer<?> consumerOf(String shareId) {
+        AttachedConsumer<?> consumer = attached.get(shareId.substring(0, shareId.indexOf('|')));
+        return consumer != null && consumer.key().equals(shareId.substring(0, shareId.lastIndexOf('|')))
+                ? consumer
+                : null;
+    }
+
+    /** Replaces the reader of a share. The new one waits for the work of the previous one. */
+    ShareReader<?> newReader(
+            AttachedConsumer<?> consumer, String shareId, ConsumerShare.Progress from, LayoutElection election) {
+        close(shareId);
+        int share = Integer.parseInt(shareId.substring(shareId.lastIndexOf('|') + 1));
+        ShareReader<?> reader = new ShareReader<>(consumer, share, from, election, idle(shareId));
+        readers.put(shareId, reader);
+        return reader;
     }
 
     /** A share has come here whose consumer this node does not have. */
@@ -170,10 +149,20 @@ public final class Consumers {
         return attempts.incrementAndGet();
     }
 
-    /** Has a share read no more. The stage ends when nothing is handled any more. */
-    CompletionStage<?> close(String shareId) {
-        ShareReader<?> former = readers.get(shareId);
-        return former == null ? CompletableFuture.completedFuture(null) : former.close();
+    /** Stops the reader of a share after the event in progress. */
+    void close(String shareId) {
+        ShareReader<?> reader = readers.get(shareId);
+        if (reader != null) {
+            reader.close();
+        }
+    }
+
+    /** Returns a future that completes when this node has finished the share's work, even that of earlier instances. */
+    CompletableFuture<?> idle(String shareId) {
+        ShareReader<?> reader = readers.get(shareId);
+        return reader == null
+                ? CompletableFuture.completedFuture(null)
+                : reader.idle().toCompletableFuture();
     }
 
     /** A share of this node says how it is doing. */
@@ -196,6 +185,14 @@ public final class Consumers {
     /** How many shares on this node stand still because of a failure, by consumer. */
     public SortedMap<String, Double> failing() {
         return figures(report -> report.failure().isPresent() ? 1 : 0, Double::sum);
+    }
+
+    /** Returns the number of failed attempts on this node, by consumer. */
+    public SortedMap<String, Long> failures() {
+        SortedMap<String, Long> counts = new TreeMap<>();
+        attached.forEach(
+                (name, consumer) -> counts.put(name, consumer.failures().sum()));
+        return counts;
     }
 
     private SortedMap<String, Double> figures(

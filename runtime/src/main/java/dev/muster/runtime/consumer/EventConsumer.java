@@ -6,6 +6,7 @@ import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -13,44 +14,67 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One consumer of the whole cluster, for any of its nodes. What it is told is stored. Thread safe.
+ * Controls one consumer throughout the cluster, from any node. A pause or a reset is stored and survives restarts.
+ * Thread safe.
  *
  * <pre>{@code
  * EventConsumer orders = node.consumer("orders");
- * orders.reset().toCompletableFuture().join();      // it handles nothing any more
- * deleteRows("orders");                             // what it has made
- * orders.resume();                                  // it makes it again
+ * orders.reset().toCompletableFuture().join();      // nothing of the previous run takes effect after this
+ * deleteRows("orders");
+ * orders.resume();                                  // rebuilds the rows
  * }</pre>
  */
 public final class EventConsumer {
     private final Node node;
-    private final Consumers.Attached<?> consumer;
+    private final AttachedConsumer<?> consumer;
 
-    EventConsumer(Node node, Consumers.Attached<?> consumer) {
+    EventConsumer(Node node, AttachedConsumer<?> consumer) {
         this.node = node;
         this.consumer = consumer;
     }
 
-    /** Has it handle nothing until {@link #resume}. The stage ends when nothing is being handled any more. */
+    /**
+     * Pauses the consumer until {@link #resume}. Each share finishes the event in progress and starts no other.
+     * Messages that the consumer has already sent to entities are still delivered.
+     *
+     * @return completes when no event is in progress. It fails with {@link dev.muster.sharding.AskTimeout} if that
+     *     takes more than 30 seconds; the consumer stays paused, and you can call this again to keep waiting
+     */
     public CompletionStage<Void> pause() {
         return tellAll(new ConsumerShare.Pause()).thenCompose(paused -> tellAll(new ConsumerShare.Rest()));
     }
 
-    /** Has it go on. */
+    /** Continues after {@link #pause} or {@link #reset}. */
     public CompletionStage<Void> resume() {
         return tellAll(new ConsumerShare.Resume());
     }
 
     /**
-     * Pauses it and sets it back to the start, so that after {@link #resume} it handles all events again that are still stored. What it has made of them
-     * stays: delete that between the two. Entities get the messages again, as new ones.
+     * Pauses the consumer and sets its offsets back to the start, so that after {@link #resume} it handles every stored
+     * event again. Its output stays, so delete that before resuming. Entities get the messages again as new ones.
+     *
+     * @return completes when no event is in progress and every message of the previous run has been handled. It fails
+     *     like {@link #pause}, or with {@link IllegalStateException} if a receiver handles none of its messages for 30
+     *     seconds. After a failure, call this again before you delete any output
      */
     public CompletionStage<Void> reset() {
         return pause().thenCompose(paused -> consumer.target().forget(consumer.key()))
-                .thenCompose(forgotten -> tellAll(new ConsumerShare.SetBack()));
+                .thenCompose(forgotten -> setBack());
     }
 
-    /** How it is doing. */
+    /**
+     * A reset can change the {@link Layout} and so move an entity to another share. Its forwarder ignores runs that are
+     * not above the last one, so all shares continue above the highest run, even if an earlier reset reached only some.
+     */
+    private CompletionStage<Void> setBack() {
+        if (!consumer.allMembersKnowStripes()) {
+            return tellAll(new ConsumerShare.SetBack());
+        }
+        return askAll(new ConsumerShare.GetRun())
+                .thenCompose(runs -> tellAll(new ConsumerShare.StartRun(Collections.max(runs) + 1)));
+    }
+
+    /** Returns the current lag and failures of all shares. */
     public CompletionStage<ConsumerStatus> status() {
         return askAll(new ConsumerShare.GetReport()).thenApply(EventConsumer::status);
     }
@@ -76,7 +100,7 @@ public final class EventConsumer {
     /** The answers, in the order of the shares. */
     private <R> CompletionStage<List<R>> askAll(Request<ConsumerShare, R> request) {
         CompletionStage<List<R>> all = CompletableFuture.completedFuture(new ArrayList<>());
-        for (Part part : Consumers.parts(consumer)) {
+        for (Part part : consumer.parts()) {
             CompletionStage<R> answer =
                     node.entity(ConsumerShare.class, part.id()).ask(request);
             all = all.thenCombine(answer, (answers, next) -> {

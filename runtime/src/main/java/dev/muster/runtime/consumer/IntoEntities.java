@@ -10,22 +10,24 @@ import dev.muster.sharding.forwarding.Forwarder.Forward;
 import dev.muster.sharding.forwarding.Forwarder.Position;
 import dev.muster.sharding.forwarding.Forwarder.Reached;
 import dev.muster.sharding.forwarding.Letter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /**
- * Has a function say what an event means for other entities. For each source entity a {@link Forwarder} knows which events have counted, so each
- * counts once, however often the log has it.
+ * Turns events into messages to other entities. One {@link Forwarder} per source entity stores the messages together
+ * with the event's sequence number, so an event counts once however often the log repeats it.
  */
 final class IntoEntities<V> implements InTurn.Handler<V> {
     private final Node node;
+    private final Executor executor;
     private final BiConsumer<? super EntityEvent<V>, ? super Sender> function;
 
-    IntoEntities(Node node, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
+    IntoEntities(Node node, Executor executor, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
         this.node = node;
+        this.executor = executor;
         this.function = function;
     }
 
@@ -34,24 +36,30 @@ final class IntoEntities<V> implements InTurn.Handler<V> {
         EntityRef<Forwarder> forwarder = node.entity(
                 Forwarder.class, ShortName.of(part.consumer() + "|" + event.persistenceId(), ShortName.ENTITY_ID));
         Position at = new Position(run, event.sequenceNr());
-        if (event.isGap()) { // what was deleted may have counted before
+        if (event.isGap()) { // The deleted events may have been forwarded before.
             return forwarder
                     .ask(new Reached())
-                    .thenCompose(reached -> at.isAfter(reached)
-                            ? forward(forwarder, at, event)
-                            : CompletableFuture.completedFuture(null));
+                    .thenComposeAsync(
+                            reached -> at.isAfter(reached)
+                                    ? forward(forwarder, at, event)
+                                    : CompletableFuture.completedFuture(null),
+                            executor);
         }
         return forward(forwarder, at, event);
     }
 
     private CompletionStage<?> forward(EntityRef<Forwarder> forwarder, Position at, EntityEvent<V> event) {
-        List<Letter> letters = new ArrayList<>();
-        function.accept(event, new Sender() {
-            @Override
-            public <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message) {
-                letters.add(Letter.of(node.entity(type, id), message));
-            }
-        });
+        List<Letter> letters = CollectingSender.collect(function, event, this::letter);
         return letters.isEmpty() ? CompletableFuture.completedFuture(null) : forwarder.ask(new Forward(at, letters));
+    }
+
+    private <E extends Entity<E>> Letter letter(Class<E> type, String id, Request<E, ?> message) {
+        return Letter.of(node.entity(type, id), message);
+    }
+
+    @Override
+    public CompletionStage<?> forget(String consumer) {
+        return CompletableFuture.runAsync(
+                () -> new DeliveryBarrier(node, consumer, DeliveryBarrier.MAX_STALL).await(), executor);
     }
 }

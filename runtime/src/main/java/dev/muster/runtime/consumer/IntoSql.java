@@ -29,8 +29,16 @@ final class IntoSql<V> implements Target<V> {
         private final int index;
 
         Refused(int index, Throwable cause) {
-            super(cause);
+            super(null, cause);
             this.index = index;
+        }
+    }
+
+    private static final class CommitFailed extends SQLException {
+        private static final long serialVersionUID = 1L;
+
+        CommitFailed(SQLException cause) {
+            super(cause.getMessage(), cause);
         }
     }
 
@@ -62,48 +70,72 @@ final class IntoSql<V> implements Target<V> {
     }
 
     @Override
+    public CompletionStage<?> start(Part part, EventOffset first) {
+        return CompletableFuture.supplyAsync(
+                () -> used((connection, marks) -> {
+                    move(marks, part, EventOffset.START, first);
+                    return first;
+                }),
+                executor);
+    }
+
+    @Override
     public CompletionStage<Outcome> handle(Batch<V> batch) {
         return CompletableFuture.supplyAsync(() -> write(batch), executor);
     }
 
-    /** All in one transaction; if an event fails, those before it. */
+    /** Writes the batch in one transaction. If an event fails, writes the events before it in a second one. */
     private Outcome write(Batch<V> batch) {
-        EventOffset to = batch.events().get(batch.events().size() - 1).offset();
+        if (batch.control().mustStop()) {
+            return batch.outcome(0, null);
+        }
         try {
-            transaction((connection, marks) -> {
-                if (!marks.move(batch.part(), batch.from().text(), to.text())) {
-                    throw new SQLException("another node has written the events after ["
-                            + batch.from().text() + "]");
-                }
-                write(batch, connection, marks);
-                return to;
-            });
-            return new Outcome(to, null);
+            return batch.outcome(transaction((connection, marks) -> write(batch, connection, marks)), null);
         } catch (Refused refused) {
             Throwable cause = refused.getCause() == null ? refused : refused.getCause();
             if (refused.index == 0) {
-                return new Outcome(null, cause);
+                return batch.outcome(0, cause);
             }
             Outcome before = write(batch.first(refused.index));
-            return before.failure() == null ? new Outcome(before.reached(), cause) : before;
-        } catch (SQLException | RuntimeException failed) {
-            return new Outcome(null, failed);
+            return before.handled() == refused.index ? batch.outcome(refused.index, cause) : before;
+        } catch (CommitFailed failed) {
+            // Any event may have violated a deferred constraint. Halving the batch finds out which one.
+            int size = batch.events().size();
+            return size == 1 ? batch.outcome(0, failed.getCause()) : write(batch.first(size / 2));
+        } catch (Throwable failed) {
+            return batch.outcome(0, failed);
         }
     }
 
-    private void write(Batch<V> batch, Connection connection, Marks marks) throws SQLException, Refused {
+    /** Returns how many events were written, which is fewer than all if the batch had to stop. */
+    private int write(Batch<V> batch, Connection connection, Marks marks) throws SQLException, Refused {
+        int size = batch.events().size();
+        move(marks, batch.part(), batch.from(), batch.offsetAfter(size));
         Connection guarded = guarded(connection);
-        int index = 0;
-        for (EntityEvent<V> event : batch.events()) {
-            batch.begins().accept(event);
-            if (marks.count(batch.part().consumer(), event.persistenceId(), event.sequenceNr())) {
-                try {
-                    sql.writer().write(event, guarded);
-                } catch (Exception | AssertionError failed) {
-                    throw new Refused(index, failed);
-                }
+        for (int index = 0; index < size; index++) {
+            if (batch.control().mustStop()) {
+                move(marks, batch.part(), batch.offsetAfter(size), batch.offsetAfter(index));
+                return index;
             }
-            index++;
+            EntityEvent<V> event = batch.events().get(index);
+            batch.control().begin(event);
+            try {
+                if (marks.count(batch.part().consumer(), event.persistenceId(), event.sequenceNr())) {
+                    batch.control().call(() -> {
+                        sql.writer().write(event, guarded);
+                        return event;
+                    });
+                }
+            } catch (Throwable failed) {
+                throw new Refused(index, failed);
+            }
+        }
+        return size;
+    }
+
+    private static void move(Marks marks, Part part, EventOffset from, EventOffset to) throws SQLException {
+        if (!marks.move(part, from.text(), to.text())) {
+            throw new SQLException("another node has written the events after [" + from.text() + "]");
         }
     }
 
@@ -131,22 +163,32 @@ final class IntoSql<V> implements Target<V> {
     private <T> T transaction(Work<T> work) throws SQLException, Refused {
         try (Connection connection = sql.database().getConnection()) {
             connection.setAutoCommit(false);
+            T result;
             try {
-                T result = work.run(connection, new Marks(connection));
-                connection.commit();
-                return result;
+                result = work.run(connection, new Marks(connection));
+                commit(connection);
             } catch (Throwable failed) {
                 rollBack(connection, failed);
                 throw failed;
-            } finally {
-                connection.setAutoCommit(true);
             }
+            connection.setAutoCommit(true);
+            return result;
         }
     }
 
+    private static void commit(Connection connection) throws CommitFailed {
+        try {
+            connection.commit();
+        } catch (SQLException failed) {
+            throw new CommitFailed(failed);
+        }
+    }
+
+    /** Enabling auto-commit commits an open transaction, so it must not follow a rollback that has failed. */
     private static void rollBack(Connection connection, Throwable because) {
         try {
             connection.rollback();
+            connection.setAutoCommit(true);
         } catch (SQLException broken) {
             because.addSuppressed(broken);
         }

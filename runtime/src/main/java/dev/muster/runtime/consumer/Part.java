@@ -1,7 +1,5 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.persistence.Slices;
-
 /**
  * One of the shares into which the events of a consumer are divided.
  *
@@ -15,9 +13,5 @@ record Part(String consumer, int share) {
     /** The id of the entity that reads it. */
     String id() {
         return consumer + "|" + share;
-    }
-
-    Slices slices() {
-        return Slices.share(share, COUNT);
     }
 }

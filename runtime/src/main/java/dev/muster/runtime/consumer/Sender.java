@@ -10,7 +10,8 @@ public interface Sender {
      * Sends a message. The entity handles it once, and those that come from events of one entity in their order.
      *
      * @throws IllegalArgumentException when the node does not know the type, or the id is empty, too long, or not Unicode
-     * @throws UnserializableMessage when the message cannot be encoded
+     * @throws UnserializableMessage when the message cannot be encoded or is too large
+     * @throws IllegalStateException when the consumer's function has already returned
      */
     <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message);
 }

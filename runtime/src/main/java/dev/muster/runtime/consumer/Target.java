@@ -4,26 +4,29 @@ import dev.muster.persistence.EventOffset;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** What becomes of the events of a consumer. Thread safe. */
+/** Where the events of a consumer go. All offsets are in their {@linkplain Layout#stored stored form}. Thread safe. */
 interface Target<V> {
     /**
-     * How far some events were handled.
+     * The result of a batch. It can end early without a failure, and the remaining events are then offered again.
      *
-     * @param reached the offset of the last one; null if there is none
-     * @param failure why the next one was not; null if all were
+     * @param handled how many events were handled
+     * @param reached the new offset; null if it has not changed
+     * @param failure why the next event could not be handled
      */
-    record Outcome(@Nullable EventOffset reached, @Nullable Throwable failure) {}
+    record Outcome(
+            int handled,
+            @Nullable EventOffset reached,
+            @Nullable Throwable failure) {}
 
-    /**
-     * Where to begin.
-     *
-     * @param stored as far as the share itself knows
-     */
+    /** Returns the offset to continue from, which is the share's own unless the target stores one. */
     CompletionStage<EventOffset> open(Part part, EventOffset stored);
 
-    /** Handles events, one after the other, until one fails. The stage does not. */
+    /** Replaces {@link EventOffset#START} with the first offset of a layout, if the target stores offsets. */
+    CompletionStage<?> start(Part part, EventOffset first);
+
+    /** Handles events in order until one fails or the batch must stop. The stage itself does not fail. */
     CompletionStage<Outcome> handle(Batch<V> batch);
 
-    /** Forgets how far the consumer has come, as far as it keeps that itself. */
+    /** Ends the current run of a paused consumer: afterwards nothing of it takes effect, and its offsets are gone. */
     CompletionStage<?> forget(String consumer);
 }

@@ -7,6 +7,8 @@ import dev.muster.sharding.Request;
 final class Bill extends DurableEntity<Bill, Long> {
     record Add(long cents) implements Request<Bill, Void> {}
 
+    record Note(String text) implements Request<Bill, Void> {}
+
     record Get() implements Request<Bill, Long> {}
 
     Bill() {
@@ -16,6 +18,7 @@ final class Bill extends DurableEntity<Bill, Long> {
                 add -> add.cents() < 0
                         ? reject("a bill only grows")
                         : save(state() + add.cents()).thenDone());
+        on(Note.class, note -> done());
         on(Get.class, get -> reply(state()));
     }
 }

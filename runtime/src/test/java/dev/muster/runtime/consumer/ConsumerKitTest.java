@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.muster.runtime.consumer.ConsumerKit.Message;
 import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -19,6 +21,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -111,6 +115,67 @@ class ConsumerKitTest {
 
         ConsumerKit.of(Order.class, sql).read(ann);
         assertThat(sum(database)).as("another kit begins with the first event").isEqualTo(22);
+    }
+
+    @Test
+    void an_error_is_reported_with_the_key_of_its_event() {
+        ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(Order.class, event -> {
+            throw new StackOverflowError();
+        });
+        ann.ask(new Order.Add(1));
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> mails.read(ann))
+                .withMessageContaining("[Order|ann#1]")
+                .withCauseInstanceOf(StackOverflowError.class);
+    }
+
+    @Test
+    void messages_that_a_node_would_refuse_fail() {
+        ann.ask(new Order.Add(1));
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> sendToBill("", new Bill.Add(1)))
+                .withMessageContaining("at least one character");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> sendToBill("\uD83D", new Bill.Add(1)))
+                .withMessageContaining("must be Unicode");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> sendToBill("ann", new Bill.Note("x".repeat(17 << 20))))
+                .withCauseInstanceOf(UnserializableMessage.class);
+    }
+
+    private void sendToBill(String id, Request<Bill, ?> message) {
+        ConsumerKit.of(Order.class, (event, to) -> to.send(Bill.class, id, message))
+                .read(ann);
+    }
+
+    @Test
+    void a_sender_cannot_be_used_after_the_function_has_returned() {
+        List<Sender> leaked = new ArrayList<>();
+        ann.ask(new Order.Add(1));
+        ConsumerKit.of(Order.class, (event, to) -> leaked.add(to)).read(ann);
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> leaked.get(0).send(Bill.class, "ann", new Bill.Add(1)))
+                .withMessageContaining("before its function returns");
+    }
+
+    @Test
+    void every_call_runs_on_the_thread_of_the_test_even_after_an_asynchronous_stage() {
+        List<Thread> threads = new ArrayList<>();
+        ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(Order.class, event -> {
+            threads.add(Thread.currentThread());
+            return new CompletableFuture<>()
+                    .completeOnTimeout("sent", event.sequenceNr() == 1 ? 20 : 0, TimeUnit.MILLISECONDS);
+        });
+        for (int i = 0; i < 250; i++) {
+            ann.ask(new Order.Add(1));
+        }
+
+        mails.read(ann);
+
+        assertThat(threads).hasSize(250).containsOnly(Thread.currentThread());
     }
 
     @Test

@@ -5,16 +5,22 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.persistence.Slices;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.NodeAccess;
 import dev.muster.runtime.consumer.ConsumerShare.Report;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,12 +35,16 @@ class ConsumerShareTest {
 
     private final BlockingQueue<CompletableFuture<Void>> calls = new LinkedBlockingQueue<>();
     private EntityKit<ConsumerShare> share;
+    private @Nullable ConsumerShare entity;
+    private volatile boolean blocks;
 
     @BeforeAll
     static void start(@TempDir Path data) {
         node = Node.named("demo")
                 .data(data)
+                .settings(Map.of("muster.keep-rollback", true)) // Keeps the layout at ranges.
                 .entity(Order.class, Order::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
+                .consumer("peers", Order.class, (event, to) -> {})
                 .start();
         node.entity(Order.class, "o1").await(new Order.Add(1));
         node.entity(Order.class, "o1").await(new Order.Add(2));
@@ -47,15 +57,30 @@ class ConsumerShareTest {
 
     @BeforeEach
     void open() {
-        Consumers consumers = new Consumers(
-                List.of(ConsumerDefinition.calling("mails", Order.class, from -> from.eventsOf(Order.class), event -> {
-                    CompletableFuture<Void> call = new CompletableFuture<>();
-                    calls.add(call);
-                    return call;
-                })));
-        consumers.attach(node, Class::getSimpleName);
+        Consumers consumers = new Consumers(List.of(ConsumerDefinition.calling("mails", Order.class, event -> {
+            CompletableFuture<Void> call = new CompletableFuture<>();
+            calls.add(call);
+            if (blocks) {
+                block(call);
+            }
+            return call;
+        })));
+        consumers.attach(node, NodeAccess.sharding(node));
         Part part = new Part("mails|Order", Slices.of("Order|o1") * Part.COUNT / Slices.COUNT);
-        share = EntityKit.of(() -> new ConsumerShare(consumers), part.id());
+        share = EntityKit.of(
+                () -> {
+                    entity = new ConsumerShare(consumers);
+                    return entity;
+                },
+                part.id());
+    }
+
+    private static void block(CompletableFuture<Void> call) {
+        try {
+            call.get();
+        } catch (InterruptedException | ExecutionException ended) {
+            throw new IllegalStateException(ended);
+        }
     }
 
     @Test
@@ -89,6 +114,80 @@ class ConsumerShareTest {
         second.complete(null);
 
         awaitReport(report -> report.failure().isEmpty());
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void a_stage_that_never_completes_is_abandoned_and_retried_with_twice_the_time() {
+        CompletableFuture<Void> unused = nextCall();
+
+        share.advance(Duration.ofSeconds(310));
+
+        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        assertThat(report().failure().orElse("")).contains("[Order|o1#1]");
+        share.advance(Duration.ofSeconds(1));
+        CompletableFuture<Void> retry = nextCall();
+        share.advance(Duration.ofMinutes(9));
+        retry.complete(null);
+        nextCall().complete(null);
+        awaitReport(
+                report -> report.failure().isEmpty() && report.waitingSince().isEmpty());
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void a_function_that_blocks_is_interrupted_and_retried() {
+        blocks = true;
+        CompletableFuture<Void> unused = nextCall();
+
+        share.advance(Duration.ofSeconds(310));
+
+        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        share.advance(Duration.ofSeconds(1));
+        nextCall().complete(null);
+        nextCall().complete(null);
+        awaitReport(report -> report.failure().isEmpty());
+    }
+
+    @Test
+    void a_failure_clears_as_soon_as_its_event_is_handled() {
+        nextCall().completeExceptionally(new IllegalStateException("no mail server"));
+        awaitReport(report -> report.failure().isPresent());
+        share.advance(Duration.ofSeconds(1));
+        CompletableFuture<Void> retry = nextCall();
+        assertThat(report().failure()).isPresent();
+
+        retry.complete(null);
+        CompletableFuture<Void> second = nextCall();
+
+        assertThat(report().failure()).isEmpty();
+        second.complete(null);
+    }
+
+    @Test
+    void rest_waits_for_an_event_that_an_earlier_instance_has_started() {
+        CompletableFuture<Void> first = nextCall();
+        share.restart();
+        share.ask(new ConsumerShare.Pause());
+
+        Outcome<Void> rest = share.ask(new ConsumerShare.Rest());
+
+        assertThat(rest.isAnswered()).isFalse();
+        first.complete(null);
+        awaitReport(report -> rest.isAnswered());
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void draining_waits_for_the_event_in_progress_and_stores_its_offset() {
+        CompletableFuture<Void> first = nextCall();
+        ConsumerShare draining = Objects.requireNonNull(entity);
+
+        assertThat(draining.drain()).isFalse();
+        first.complete(null);
+
+        awaitReport(report -> draining.drain());
+        assertThat(((ConsumerShare.Progress) share.state()).offset()).isNotEmpty();
         assertThat(calls).isEmpty();
     }
 

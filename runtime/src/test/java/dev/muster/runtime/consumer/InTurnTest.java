@@ -15,8 +15,8 @@ class InTurnTest {
         EntityEvent<String> event = new EntityEvent<>("Order|17", 1, Instant.EPOCH, offset, "placed");
         InTurn<String> mails = new InTurn<>(Runnable::run, (part, run, placed) -> null);
 
-        Target.Outcome outcome = mails.handle(
-                        new Batch<>(new Part("mails", 3), 1, offset, List.of(event), () -> false, begun -> {}))
+        Target.Outcome outcome = mails.handle(new Batch<>(
+                        new Part("mails", 3), 1, Layout.RANGES, offset, List.of(event), new BatchControl(() -> false)))
                 .toCompletableFuture()
                 .join();
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.consumer.Target.Outcome;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -34,6 +35,14 @@ class IntoSqlTest {
         Sql<String> sql = Sql.in(database, (event, connection) -> {
             if (event.event().equals("bad")) {
                 throw new SQLException("no such order");
+            }
+            if (event.event().equals("error")) {
+                throw new NoClassDefFoundError("org/example/Mapper");
+            }
+            if (event.event().equals("orphan")) {
+                try (Statement statement = connection.createStatement()) {
+                    statement.execute("INSERT INTO child VALUES (17)");
+                }
             }
             written.add(event.event());
         });
@@ -74,6 +83,71 @@ class IntoSqlTest {
         assertThat(outcome.reached()).isEqualTo(new EventOffset("2"));
         assertThat(outcome.failure()).hasMessage("no such order");
         assertThat(get(one.open(PART, EventOffset.START))).isEqualTo(new EventOffset("2"));
+    }
+
+    @Test
+    void events_before_one_that_throws_an_error_are_stored() {
+        EventOffset start = get(one.open(PART, EventOffset.START));
+
+        Outcome outcome = get(one.handle(batch(start, 1, "a", "error")));
+
+        assertThat(outcome.handled()).isEqualTo(1);
+        assertThat(outcome.failure()).isInstanceOf(NoClassDefFoundError.class);
+        assertThat(get(one.open(PART, EventOffset.START))).isEqualTo(new EventOffset("1"));
+    }
+
+    @Test
+    void a_pause_commits_the_events_so_far_and_starts_no_other() {
+        EventOffset start = get(one.open(PART, EventOffset.START));
+
+        Outcome outcome = get(one.handle(batch(start, 1, "a", "last before the pause", "c")));
+
+        assertThat(outcome).isEqualTo(new Outcome(2, new EventOffset("2"), null));
+        assertThat(written).containsExactly("a", "last before the pause");
+        assertThat(get(one.open(PART, EventOffset.START))).isEqualTo(new EventOffset("2"));
+    }
+
+    @Test
+    void a_failed_commit_is_traced_to_the_event_that_causes_it() throws SQLException {
+        database.setEnforceForeignKeys(true);
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE parent (id INTEGER PRIMARY KEY)");
+            statement.execute("CREATE TABLE child (id INTEGER REFERENCES parent DEFERRABLE INITIALLY DEFERRED)");
+        }
+        EventOffset start = get(one.open(PART, EventOffset.START));
+
+        Outcome first = get(one.handle(batch(start, 1, "a", "b", "orphan", "d")));
+        Outcome second = get(one.handle(batch(new EventOffset("2"), 3, "orphan", "d")));
+
+        assertThat(first).isEqualTo(new Outcome(2, new EventOffset("2"), null));
+        assertThat(second.handled()).isZero();
+        assertThat(second.failure()).hasMessageContaining("FOREIGN KEY");
+    }
+
+    @Test
+    void a_failed_rollback_does_not_commit_the_offset() {
+        EventOffset start = get(one.open(PART, EventOffset.START));
+        SQLiteDataSource withoutRollback = new SQLiteDataSource() {
+            @Override
+            public Connection getConnection() throws SQLException {
+                Connection real = database.getConnection();
+                return (Connection) Proxy.newProxyInstance(
+                        getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                            if (method.getName().equals("rollback")) {
+                                throw new SQLException("rollback failed");
+                            }
+                            return method.invoke(real, arguments);
+                        });
+            }
+        };
+        IntoSql<String> failing = new IntoSql<>(Runnable::run, Sql.in(withoutRollback, (event, connection) -> {
+            throw new SQLException("no such order");
+        }));
+
+        assertThat(get(failing.handle(batch(start, 1, "a"))).failure()).hasMessage("no such order");
+
+        assertThat(get(one.open(PART, EventOffset.START))).isEqualTo(start);
     }
 
     @Test
@@ -126,15 +200,16 @@ class IntoSqlTest {
         }
     }
 
-    private static Batch<String> batch(EventOffset from, long firstNr, String... events) {
+    private Batch<String> batch(EventOffset from, long firstNr, String... events) {
         return batch("Order|17", from, firstNr, events);
     }
 
     /** Events of one entity, each with its number as its offset. */
-    private static Batch<String> batch(String entity, EventOffset from, long firstNr, String... events) {
+    private Batch<String> batch(String entity, EventOffset from, long firstNr, String... events) {
         return new Batch<>(
                 PART,
                 1,
+                Layout.RANGES,
                 from,
                 LongStream.range(0, events.length)
                         .mapToObj(index -> new EntityEvent<>(
@@ -144,8 +219,7 @@ class IntoSqlTest {
                                 new EventOffset(Long.toString(firstNr + index)),
                                 events[(int) index]))
                         .toList(),
-                () -> false,
-                event -> {});
+                new BatchControl(() -> written.contains("last before the pause")));
     }
 
     private static <T> T get(CompletionStage<T> stage) {

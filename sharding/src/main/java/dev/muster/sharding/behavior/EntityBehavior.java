@@ -6,6 +6,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Upcasts;
+import dev.muster.sharding.handoff.Drainable;
 import dev.muster.sharding.ledger.LedgerEntry;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,6 +48,7 @@ public final class EntityBehavior {
     private @Nullable References references;
     private @Nullable Writing writing;
     private int pipes;
+    private @Nullable Drainable drainable;
 
     /** A behavior for an instance that is being constructed. */
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
@@ -64,6 +66,22 @@ public final class EntityBehavior {
     public void remember(Object initial, BiFunction<Object, Object, Object> fold) {
         state = initial;
         apply = fold;
+    }
+
+    public void setDrainable(Drainable entity) {
+        drainable = entity;
+    }
+
+    /** See {@link Drainable#drain}. Other entities have no background work. */
+    public boolean drain() {
+        return drainable == null || drainable.drain();
+    }
+
+    /** See {@link Drainable#onStopped}. */
+    public void onStopped() {
+        if (drainable != null) {
+            drainable.onStopped();
+        }
     }
 
     /** What the constructor declares. */

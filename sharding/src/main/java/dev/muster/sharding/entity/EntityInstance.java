@@ -237,6 +237,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     /** Ends the entity's timers, and lets those ask again whom it wanted to answer later. */
     void close() {
+        behavior.onStopped();
         unwatch(Result.FAILED, null);
         if (relay != null) {
             relay.close();

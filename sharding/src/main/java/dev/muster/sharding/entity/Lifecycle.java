@@ -40,6 +40,8 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
     /** Operators know these lines by that name. */
     private static final Logger LOG = OneLineLogger.of(Activation.class);
 
+    private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
+
     enum State {
         ABSENT,
         ENTERING,
@@ -330,6 +332,10 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         if (command == LifecycleCommand.MAKE_ROOM && entity.entry != null && entities.takesBack(entity.entry)) {
             return;
         }
+        if (command == LifecycleCommand.LEAVE && !entity.present().behavior().drain() && !isPastStopDeadline()) {
+            entity.later(DRAIN_POLL_INTERVAL, command);
+            return;
+        }
         entity.parting = command;
         if (entity.backlog != null) { // It leaves once the backlog is empty.
             entity.backlog.close(System.nanoTime());
@@ -349,6 +355,11 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         }
         shard.forget(entity);
         leave(entity);
+    }
+
+    private boolean isPastStopDeadline() {
+        return shard.leavingNanos(System.nanoTime())
+                >= entities.hosting().settings().stopDeadline().toNanos();
     }
 
     /** Ends at once, whatever it did. */

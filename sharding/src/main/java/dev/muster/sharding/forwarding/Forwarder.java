@@ -10,8 +10,10 @@ import java.util.List;
  * Sends on what one source has for other entities. The source numbers it, and may bring it again: each number counts once, as what is sent is stored
  * together with the number.
  */
-@Wire("muster-forwarder")
+@Wire(Forwarder.TYPE_NAME)
 public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position> {
+    static final String TYPE_NAME = "muster-forwarder";
+
     /**
      * How far the source has come.
      *

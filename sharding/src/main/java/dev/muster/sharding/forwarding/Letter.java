@@ -7,6 +7,8 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.RoundTrip;
+import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.EntityName;
 import java.time.Duration;
@@ -37,6 +39,18 @@ public record Letter(String type, String id, String name, byte[] value) {
                 receiver.name().id(),
                 encoded.name(),
                 encoded.cbor().bytes());
+    }
+
+    /**
+     * Checks without a node what {@link #of} checks, for test kits.
+     *
+     * @throws IllegalArgumentException if the id is invalid or the receiver stores nothing
+     * @throws UnserializableMessage if the request cannot be encoded or is too large
+     */
+    public static <E extends Entity<E>> void requireSendable(Class<E> type, String id, Request<E, ?> request) {
+        EntityName.requireValidId(id);
+        TypeProtocol.requireRemembers(type);
+        RoundTrip.request(type, request);
     }
 
     /** The receiver, for {@code thenSend}; whatever it is to get there, it gets this. */

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.Ledger;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.persistence.sqlite.Tombstones;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -240,6 +241,23 @@ class RescueTest {
         Rescue rescue = Rescue.run(damaged, saved);
 
         assertThat(rescue.saved().events()).isEqualTo(SampleJournal.EVENTS - 51);
+        assertThat(eventsNamed(rescue.losses())).isZero();
+    }
+
+    @Test
+    void the_gap_before_a_silent_tombstone_is_kept() throws SQLException {
+        try (Connection connection = SampleJournal.connect(damaged);
+                Statement statement = connection.createStatement()) {
+            statement.execute("UPDATE event SET previous = 0, payload = NULL WHERE ordinal = 981");
+            statement.execute("UPDATE event SET payload = NULL, adapter_manifest = '" + Tombstones.SILENT
+                    + "' WHERE ordinal = 1001");
+            statement.execute("DELETE FROM event WHERE ordinal < 981 AND entity = 1");
+        }
+
+        Rescue rescue = Rescue.run(damaged, saved);
+
+        assertThat(SampleJournal.texts(saved, "SELECT ordinal FROM event WHERE payload IS NULL ORDER BY ordinal"))
+                .containsExactly("981", "1001");
         assertThat(eventsNamed(rescue.losses())).isZero();
     }
 

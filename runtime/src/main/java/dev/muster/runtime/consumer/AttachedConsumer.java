@@ -1,0 +1,138 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventLog;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.consumer.LayoutElection.Vote;
+import dev.muster.sharding.Sharding;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+
+/** A consumer on a node that has started, with everything that its shares have in common. Thread safe. */
+final class AttachedConsumer<V> {
+    private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Node node;
+    private final Sharding sharding;
+    private final Class<?> type;
+    private final String typeName;
+    private final String key;
+    private final EventLog log;
+    private final ExecutorService executor;
+    private final Target<V> target;
+    private final LongAdder failures = new LongAdder();
+
+    AttachedConsumer(ConsumerDefinition<V> definition, Node node, Sharding sharding) {
+        this.node = node;
+        this.sharding = sharding;
+        this.type = definition.type();
+        this.typeName = sharding.storedName(type);
+        this.key = definition.name() + "|" + typeName;
+        this.log = EventLog.of(node.system());
+        this.executor =
+                newExecutor(definition.name(), node.system().dynamicAccess().classLoader());
+        this.target = definition.target().apply(node, executor);
+        node.system().classicSystem().registerOnTermination((Runnable) executor::shutdownNow);
+    }
+
+    /** A share runs one task at a time, so the pool needs no bound of its own. Idle threads end after a minute. */
+    private static ExecutorService newExecutor(String name, ClassLoader classLoader) {
+        AtomicInteger threads = new AtomicInteger();
+        return Executors.newCachedThreadPool(task -> {
+            Thread thread = new Thread(task, "muster-consumer-" + name + "-" + threads.incrementAndGet());
+            thread.setDaemon(true);
+            thread.setContextClassLoader(classLoader);
+            return thread;
+        });
+    }
+
+    Node node() {
+        return node;
+    }
+
+    /** Returns the consumer's name and entity type, as in {@code bills|Order}. */
+    String key() {
+        return key;
+    }
+
+    String typeName() {
+        return typeName;
+    }
+
+    EventLog log() {
+        return log;
+    }
+
+    /** Returns the consumer's own threads, the only ones on which its user code runs. */
+    Executor executor() {
+        return executor;
+    }
+
+    Target<V> target() {
+        return target;
+    }
+
+    LongAdder failures() {
+        return failures;
+    }
+
+    List<Part> parts() {
+        return IntStream.range(0, Part.COUNT)
+                .mapToObj(share -> new Part(key, share))
+                .toList();
+    }
+
+    boolean isEventOrGap(EntityEvent<Object> stored) {
+        return stored.isGap() || sharding.isStoredEvent(stored.event());
+    }
+
+    /** Decodes an event, which runs user code: its constructor and upcasts. */
+    @SuppressWarnings("unchecked") // An entity type with events V decodes nothing else.
+    EntityEvent<V> decode(EntityEvent<Object> stored) {
+        return stored.map(event -> (V) sharding.storedEvent(type, event));
+    }
+
+    LayoutElection newElection() {
+        return new LayoutElection(
+                this::allMembersKnowStripes, node.system().settings().config().getBoolean("muster.keep-rollback"));
+    }
+
+    boolean allMembersKnowStripes() {
+        for (Member member : Cluster.get(node.system()).state().getMembers()) {
+            if (!member.hasRole(Consumers.STRIPES_ROLE)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Collects the votes of all shares, or just the first one that names a layout. */
+    CompletionStage<List<Vote>> pollShares() {
+        CompletableFuture<List<Vote>> result = new CompletableFuture<>();
+        List<CompletableFuture<Vote>> votes = parts().stream()
+                .map(part -> node.entity(ConsumerShare.class, part.id())
+                        .ask(new ConsumerShare.GetVote(), VOTE_TIMEOUT)
+                        .handle((vote, failure) -> {
+                            if (vote == Vote.RANGES || vote == Vote.STRIPES) {
+                                result.complete(List.of(vote));
+                            }
+                            return failure == null ? vote : Vote.UNKNOWN;
+                        })
+                        .toCompletableFuture())
+                .toList();
+        CompletionStage<?> unused = CompletableFuture.allOf(votes.toArray(CompletableFuture[]::new))
+                .thenRun(() -> result.complete(
+                        votes.stream().map(CompletableFuture::join).toList()));
+        return result;
+    }
+}

@@ -1,0 +1,49 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.Request;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+
+/** Collects the messages of one event. Thread safe, because the function may send from threads that it waits for. */
+final class CollectingSender<M> implements Sender {
+    /** Checks a message and converts it to the form in which it is collected. */
+    interface Converter<M> {
+        <E extends Entity<E>> M convert(Class<E> type, String id, Request<E, ?> message);
+    }
+
+    private final Converter<M> converter;
+    private final List<M> messages = new ArrayList<>();
+    private boolean isClosed;
+
+    private CollectingSender(Converter<M> converter) {
+        this.converter = converter;
+    }
+
+    /** Runs a consumer's function and returns what it has sent. */
+    static <V, M> List<M> collect(
+            BiConsumer<? super EntityEvent<V>, ? super Sender> function, EntityEvent<V> event, Converter<M> converter) {
+        CollectingSender<M> sender = new CollectingSender<>(converter);
+        try {
+            function.accept(event, sender);
+        } finally {
+            sender.close();
+        }
+        return sender.messages;
+    }
+
+    @Override
+    public synchronized <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message) {
+        if (isClosed) {
+            throw new IllegalStateException("a consumer must send its messages before its function returns");
+        }
+        messages.add(converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null")));
+    }
+
+    private synchronized void close() {
+        isClosed = true;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.muster.runtime.consumer;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.consumer.LayoutElection.Vote;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LayoutElectionTest {
+    @ParameterizedTest(name = "keep-rollback {0}, another share votes {1}: {2}")
+    @CsvSource({
+        "false, FREE, STRIPES",
+        "false, UNKNOWN,",
+        "false, RANGES, RANGES",
+        "false, STRIPES, STRIPES",
+        "true, UNKNOWN, RANGES",
+        "true, STRIPES, STRIPES"
+    })
+    void the_votes_decide(boolean keepsRollback, Vote other, @Nullable Layout expected) {
+        LayoutElection election = new LayoutElection(() -> true, keepsRollback);
+
+        assertThat(election.elect(() -> completedFuture(List.of(Vote.FREE, other))))
+                .isCompletedWithValue(expected);
+    }
+
+    @Test
+    void ranges_chosen_beside_an_older_member_outlast_that_member() {
+        AtomicBoolean isUpgraded = new AtomicBoolean();
+        LayoutElection election = new LayoutElection(isUpgraded::get, false);
+        election.onOffsetRead(null);
+        assertThat(election.vote()).isEqualTo(Vote.UNKNOWN);
+
+        assertThat(election.elect(() -> completedFuture(List.of(Vote.FREE)))).isCompletedWithValue(Layout.RANGES);
+        isUpgraded.set(true);
+
+        assertThat(election.vote()).isEqualTo(Vote.RANGES);
+    }
+
+    @Test
+    void a_share_is_free_only_after_reading_its_offset() {
+        LayoutElection election = new LayoutElection(() -> true, false);
+        assertThat(election.vote()).isEqualTo(Vote.UNKNOWN);
+
+        election.onOffsetRead(null);
+
+        assertThat(election.vote()).isEqualTo(Vote.FREE);
+    }
+}
