@@ -100,7 +100,7 @@ public final class Persisted<S> {
         if (delay.isNegative()) {
             return remindAt(name, now, request);
         }
-        boolean isNever = delay.getSeconds() >= LAST_REMINDER_TIME.getEpochSecond() - now.getEpochSecond();
+        boolean isNever = delay.toSeconds() >= LAST_REMINDER_TIME.getEpochSecond() - now.getEpochSecond();
         return remindAt(name, isNever ? LAST_REMINDER_TIME : now.plus(delay), request);
     }
 
