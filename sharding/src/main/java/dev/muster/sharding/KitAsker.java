@@ -54,6 +54,11 @@ record KitAsker(
     }
 
     @Override
+    public long remainingMillis() {
+        return -1;
+    }
+
+    @Override
     public void isSentTo(NodeId node) {}
 
     @Override

@@ -165,6 +165,11 @@ final class Release<E extends Entity<E>> {
         }
 
         @Override
+        public long remainingMillis() {
+            return -1;
+        }
+
+        @Override
         public void isSentTo(dev.muster.membership.NodeId node) {}
 
         @Override

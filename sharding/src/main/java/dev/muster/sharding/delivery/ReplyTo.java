@@ -19,9 +19,7 @@ public interface ReplyTo {
     void isSentTo(NodeId node);
 
     /** Returns how much longer the caller will wait for the reply, or a negative value if that is unknown. */
-    default long remainingMillis() {
-        return -1;
-    }
+    long remainingMillis();
 
     /** Whether somebody has asked and does not wait any more. */
     boolean isGivenUp();

@@ -11,6 +11,11 @@ public interface Told extends ReplyTo {
     }
 
     @Override
+    default long remainingMillis() {
+        return -1;
+    }
+
+    @Override
     default void isSentTo(NodeId node) {}
 
     @Override

@@ -73,6 +73,11 @@ class StashTest {
         }
 
         @Override
+        public long remainingMillis() {
+            return -1;
+        }
+
+        @Override
         public void isSentTo(NodeId node) {}
 
         @Override
