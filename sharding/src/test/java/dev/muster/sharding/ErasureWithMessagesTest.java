@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,9 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code forget()} combined with stored messages, reply handlers, reminders and remembered entities. */
 class ErasureWithMessagesTest {
-    private static final Function<Programmable, Effect<Void>> FORGET =
-            self -> self.forget().thenDone();
-
     private static ProgrammableNode node;
 
     @BeforeAll
@@ -76,7 +72,7 @@ class ErasureWithMessagesTest {
         node.run(
                 "reply",
                 self -> self.note("old")
-                        .thenSend(self.other("bank"), acknowledged().whenAnswered(FORGET))
+                        .thenSend(self.other("bank"), acknowledged().whenAnswered(Programmable::erase))
                         .thenDone());
 
         node.awaitNotes("reply");
@@ -87,7 +83,7 @@ class ErasureWithMessagesTest {
         node.run(
                 "behind",
                 self -> self.note("old")
-                        .thenSend(self.other("behind-bank"), acknowledged().whenAnswered(FORGET))
+                        .thenSend(self.other("behind-bank"), acknowledged().whenAnswered(Programmable::erase))
                         .thenSend(self.other("behind-bank"), new Note("statement"))
                         .thenDone());
 
@@ -100,8 +96,8 @@ class ErasureWithMessagesTest {
         node.run(
                 "twice",
                 self -> self.note("old")
-                        .thenSend(self.other("bank-1"), acknowledged().whenAnswered(FORGET))
-                        .thenSend(self.other("bank-2"), acknowledged().whenAnswered(FORGET))
+                        .thenSend(self.other("bank-1"), acknowledged().whenAnswered(Programmable::erase))
+                        .thenSend(self.other("bank-2"), acknowledged().whenAnswered(Programmable::erase))
                         .thenDone());
 
         node.awaitNotes("twice");

@@ -41,7 +41,7 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
         on(Run.class, run -> SCRIPTS.get(run.script()).apply(this));
         on(Note.class, note -> note(note.text()).thenDone());
         on(Notes.class, notes -> reply(state()));
-        on(Erase.class, erase -> forget().thenDone());
+        on(Erase.class, erase -> erase());
         onReply(
                 Run.class,
                 (run, none) -> run.onReply().isEmpty()
@@ -58,6 +58,10 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
 
     Persisted<List<String>> note(String text) {
         return persist(new Noted(text));
+    }
+
+    Effect<Void> erase() {
+        return forget().thenDone();
     }
 
     /** Stores the messages to one receiver. */
