@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,6 +93,7 @@ class StoredRepliesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_release_is_refused_if_it_cannot_read_the_stored_reply_to_a_pending_message() {
         try (Node node = second().start()) {
             node.entity(Second.class, "lower").await(new Second.Appeal());

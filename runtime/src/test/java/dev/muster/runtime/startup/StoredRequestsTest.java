@@ -75,6 +75,7 @@ class StoredRequestsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_key_keeps_its_reply_when_the_request_is_replaced_through_an_upcast() {
         try (Node node = tills().start()) {
             node.entity(Till.class, "bar").once("tip-1").await(new Till.Tip(5));

@@ -47,6 +47,7 @@ class StoredSettingsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_number_of_shards_can_be_changed_on_request_if_no_data_depends_on_it() {
         try (Node node = tills(8).start()) {
             node.entity(Till.class, "bar").await(new Till.Add(5));
@@ -99,6 +100,7 @@ class StoredSettingsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_cluster_with_durable_keys_is_renamed_only_on_request() {
         try (Node node = Node.named("shop").data(data).durableKeys("*").start()) {
             node.counters().get("visits").add(1);
