@@ -68,6 +68,50 @@ class ErasureWithMessagesTest {
     }
 
     @Test
+    void a_stored_message_sent_after_a_delayed_erasure_reaches_the_new_entity() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        AtomicInteger attempts = new AtomicInteger();
+        // The payer cannot settle its message, which keeps the erasure waiting.
+        Run unsettled = run(receiver -> receiver.note("old").thenDone())
+                .whenAnswered(payer -> isOpen.get() ? payer.done() : null);
+        node.run("mixed-payer", payer -> payer.send("mixed", List.of(unsettled)).thenDone());
+        node.awaitNotes("mixed", "old");
+        node.entity("mixed").tell(run(self -> {
+            attempts.incrementAndGet();
+            return self.erase();
+        }));
+        patiently().until(() -> attempts.get() > 0);
+
+        node.run(
+                "mixed-closer",
+                closer -> closer.send("mixed", List.of(new Note("new"))).thenDone());
+        isOpen.set(true);
+
+        node.awaitNotes("mixed", "new");
+    }
+
+    @Test
+    void an_entity_that_waits_to_erase_itself_does_not_reject_an_unrelated_erasure() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        AtomicInteger deliveries = new AtomicInteger();
+        Run slowPayOut = run(bank -> deliveries.incrementAndGet() > 0 && isOpen.get() ? bank.done() : null);
+        node.run(
+                "leaver",
+                self -> self.note("old")
+                        .thenSend(self.other("leaver-bank"), slowPayOut)
+                        .thenSend(self.self(), new Erase())
+                        .thenDone());
+        node.run("bystander", self -> self.send("leaver", List.of(new Erase())).thenDone());
+        patiently().until(() -> deliveries.get() >= 3);
+
+        isOpen.set(true);
+
+        patiently().until(() -> node.unanswered("bystander") == 0);
+        assertThat(node.notes("bystander")).as("rejections").isEmpty();
+        node.awaitNotes("leaver");
+    }
+
+    @Test
     void a_reply_handler_erases_its_entity() {
         node.run(
                 "reply",

@@ -65,6 +65,11 @@ final class Release<E extends Entity<E>> {
     /** Whatever is sent to others is answered at once. */
     private static final Courier NOWHERE = new Courier() {
         @Override
+        public boolean isHosted(String typeName) {
+            return true;
+        }
+
+        @Override
         public Cbor encodeReply(Outgoing message, Object reply) {
             throw new UnsupportedOperationException();
         }
@@ -80,7 +85,7 @@ final class Release<E extends Entity<E>> {
         }
 
         @Override
-        public CompletionStage<Boolean> isSettled(Incoming message, boolean isForErasure) {
+        public CompletionStage<Boolean> isSettled(Incoming message) {
             throw new AssertionError("there are no others for " + message);
         }
 

@@ -51,7 +51,7 @@ class WorkflowOnNodeTest {
                             plan -> plan.isStored()
                                     ? ask(Mailer.class, "m", new Mailer.Mail(plan.text()))
                                     : call(key -> entity(Mailer.class, "m").ask(new Mailer.Mail(key))))
-                    .keep((plan, length) -> new Plan(plan.isStored(), "length " + length));
+                    .keep((plan, length) -> new Greeting.Plan(plan.isStored(), "length " + length));
             on(Text.class, asked -> reply(plan().text()));
         }
 
@@ -82,7 +82,7 @@ class WorkflowOnNodeTest {
                             plan -> plan.text().equals("ask")
                                     ? ask(Purse.class, "archive", new Purse.Deposit(1))
                                     : call(key -> CompletableFuture.completedFuture((long) CALLS.incrementAndGet())))
-                    .keep((plan, result) -> new Plan(TestStates.UNWRITABLE))
+                    .keep((plan, result) -> new Archiving.Plan(TestStates.UNWRITABLE))
                     .retry(10, Duration.ofHours(1));
         }
     }

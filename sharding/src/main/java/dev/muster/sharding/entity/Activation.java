@@ -48,6 +48,9 @@ public final class Activation extends Worker implements Resident, Storage.Client
     /** The asks and tells behind a request that has to wait; null if none does. */
     @Nullable
     Backlog backlog;
+    /** Null until the handler of a stored message has failed. */
+    @Nullable
+    FailedMessages failedMessages;
     /** The command to leave memory that came while it was busy; carried out as soon as nothing waits. */
     @Nullable
     LifecycleCommand parting;
@@ -200,7 +203,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     @Override
     void takes() {
-        usesWhenTaken = uses - waitingRequests();
+        usesWhenTaken = uses - (waiting == null ? 0 : waiting.requests());
     }
 
     /** Returns the number of requests in the stash and the backlog. */
@@ -334,7 +337,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         while (backlog != null && state == State.PRESENT) {
             Delivery next = backlog.poll(System.nanoTime());
             if (next == null) {
-                backlog = backlog.size() == 0 ? null : backlog;
+                backlog = backlog.isFinished() ? null : backlog;
                 return;
             }
             handle(next);
@@ -364,11 +367,15 @@ public final class Activation extends Worker implements Resident, Storage.Client
     void holdBack(Delivery delivery, MustWait wait) {
         if (backlog == null) {
             long nowNanos = System.nanoTime();
-            backlog = new Backlog(entities.hosting().settings().askTimeout(), entities.admission()::expired, nowNanos);
+            backlog = new Backlog(
+                    entities.hosting().settings().askTimeout(),
+                    entities.mostWaiting(),
+                    entities.admission()::expired,
+                    nowNanos);
             backlog.add(delivery, nowNanos);
             later(Backlog.TICK, backlog); // The backlog is its own tick message, so stale ticks are ignored.
         }
-        backlog.block(String.valueOf(wait.getMessage()), wait::isOver);
+        backlog.block(String.valueOf(wait.getMessage()), wait.isErasure(), wait::isOver);
     }
 
     private void handle(Object message) {

@@ -10,6 +10,7 @@ import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.ShardingTallies;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
@@ -121,7 +122,7 @@ final class Admission {
             // Its sender retries, and sends nothing else to this entity until then.
             String text = message.label() + " cannot do this yet: " + wait.getMessage();
             Outbox outbox = relay.keeper().outbox();
-            if (wait.isErasure() && outbox != null && outbox.unanswered() > 0) {
+            if (wait.isErasure() && outbox != null && outbox.unanswered() > 0 && !isFromSelf(message, outbox)) {
                 message.replyTo().fail(Verdict.OVERLOADED, text + outbox.erasureProbes());
             } else {
                 message.replyTo().notYet(message, text);
@@ -132,6 +133,10 @@ final class Admission {
             repeat(input, BLOCKED_PAUSE, instance, entity);
         }
         relay.workToward(wait);
+    }
+
+    private static boolean isFromSelf(Delivery message, Outbox outbox) {
+        return message.key() instanceof SendKey key && key.origin().life() == outbox.life();
     }
 
     private static void repeat(@Nullable Object input, Duration pause, EntityInstance instance, Activation entity) {

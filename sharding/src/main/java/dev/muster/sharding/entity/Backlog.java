@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The asks and tells of one entity that queue up behind a blocked request. A request is blocked when the outbox is
  * full, or when it erases the entity while stored messages are in flight. Stored messages, replies and reminders never
- * enter the backlog, because they are what ends the wait.
+ * enter the backlog, because they can be what ends the wait.
  *
  * <p>Requests leave in their order of arrival, either to be handled or to fail with nothing done. They are not sent
  * back for a retry, which could arrive behind a later request. Every wait ends:
@@ -50,10 +50,13 @@ final class Backlog {
     private static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final long askTimeoutNanos;
+    private final int maxRequests;
     private final BiConsumer<Delivery, String> onFailure;
     private final Set<Entry> queue = new LinkedHashSet<>();
     private final Set<Entry> asks = new LinkedHashSet<>();
     private final Map<String, Entry> byKey = new HashMap<>();
+    /** The keys that lost their reserved place, each with the time until which its next attempt must fail. */
+    private final Map<String, Long> overtakenKeys = new HashMap<>();
 
     /** The request that {@link #poll} returned last. It stays first in the queue until it is known not to block. */
     private @Nullable Entry running;
@@ -62,6 +65,7 @@ final class Backlog {
 
     private BooleanSupplier isUnblocked = () -> true;
     private String reason = "";
+    private boolean isErasure;
     private long lastProgressNanos;
     /** The ask for which blocked requests are being failed. */
     private @Nullable Entry urgent;
@@ -98,14 +102,19 @@ final class Backlog {
      * @param askTimeout applies to tells, and to asks whose timeout is unknown
      * @param onFailure receives each request that leaves unhandled, with the text for its caller
      */
-    Backlog(Duration askTimeout, BiConsumer<Delivery, String> onFailure, long nowNanos) {
+    Backlog(Duration askTimeout, int maxRequests, BiConsumer<Delivery, String> onFailure, long nowNanos) {
         this.askTimeoutNanos = askTimeout.toNanos();
+        this.maxRequests = maxRequests;
         this.onFailure = onFailure;
         this.lastProgressNanos = nowNanos;
     }
 
-    /** Queues a request. Returns false for an ask beyond the limit; tells are bounded by the mailbox. */
+    /** Queues a request. Returns false if there is no room for it. */
     boolean add(Delivery delivery, long nowNanos) {
+        if (delivery.key() instanceof RequestKey key && overtakenKeys.remove(key.text()) != null) {
+            fail(new Entry(delivery), Verdict.OVERTAKEN);
+            return true;
+        }
         Entry earlier = delivery.key() instanceof RequestKey key ? byKey.get(key.text()) : null;
         if (earlier != null) {
             if (!earlier.isReserved) {
@@ -117,7 +126,7 @@ final class Backlog {
             return true;
         }
         boolean isAsk = !delivery.replyTo().isTold();
-        if (isAsk && asks.size() >= Stash.MOST_REQUESTS) {
+        if (queue.size() >= maxRequests || (isAsk && asks.size() >= Stash.MOST_REQUESTS)) {
             return false;
         }
         Entry entry = new Entry(delivery);
@@ -135,7 +144,8 @@ final class Backlog {
     }
 
     /** Records that the first request cannot be handled until the condition holds. */
-    void block(String why, BooleanSupplier condition) {
+    void block(String why, boolean isErasure, BooleanSupplier condition) {
+        this.isErasure = isErasure;
         running = null;
         blocked = first();
         reason = why;
@@ -157,7 +167,9 @@ final class Backlog {
                 continue;
             }
             if (first.isReserved) {
-                if (!isOverdue) {
+                if (urgent != null && urgent != first) {
+                    overtakenKeys.put(first.key(), first.expiresNanos);
+                } else if (!isOverdue) {
                     return null;
                 }
                 remove(first);
@@ -186,6 +198,7 @@ final class Backlog {
     void tick(long nowNanos) {
         finishRunning(nowNanos);
         List.copyOf(asks).forEach(ask -> expire(ask, nowNanos));
+        overtakenKeys.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
         if (blocked == null || nowNanos - lastProgressNanos < STALL_NANOS) {
             return;
         }
@@ -221,6 +234,16 @@ final class Backlog {
     /** Returns the number of requests that are waiting, not counting the one being handled. */
     int size() {
         return queue.size() - (running == null ? 0 : 1);
+    }
+
+    /** Returns whether this backlog has nothing left to do. */
+    boolean isFinished() {
+        return size() == 0 && overtakenKeys.isEmpty();
+    }
+
+    /** Returns whether the first request is waiting to erase the entity. */
+    boolean isWaitingToErase() {
+        return isErasure && blocked != null && blocked == first();
     }
 
     private void finishRunning(long nowNanos) {

@@ -12,13 +12,11 @@ public interface Courier {
     /** Sends a message once. The stage has the reply, or fails as an ask does. */
     CompletionStage<@Nullable Object> send(Outgoing message, SendKey key);
 
-    /**
-     * Asks the sender of a message whether it will never send it again. The result is false if there is no answer.
-     *
-     * @param isForErasure whether a sender whose type no member hosts counts as settled. An erasure cannot wait for
-     *     such a sender; routine cleanup can, and so stays safe if the type returns.
-     */
-    CompletionStage<Boolean> isSettled(Incoming message, boolean isForErasure);
+    /** Asks the sender of a message whether it will never send it again. The result is false if there is no answer. */
+    CompletionStage<Boolean> isSettled(Incoming message);
+
+    /** Returns whether any member hosts an entity type. */
+    boolean isHosted(String typeName);
 
     /** Encodes the reply to a message. */
     Cbor encodeReply(Outgoing message, @Nullable Object reply);

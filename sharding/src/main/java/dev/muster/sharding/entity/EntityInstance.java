@@ -12,10 +12,12 @@ import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.delivery.Delivery;
 import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.delivery.SettledKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.RunningTimers.Fired;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
+import dev.muster.sharding.ledger.Outbox;
 import dev.muster.sharding.observation.Activity;
 import dev.muster.sharding.observation.Step.Result;
 import dev.muster.sharding.storage.Storage;
@@ -131,6 +133,28 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         }
     }
 
+    /** Returns whether a new stored message may be handled now. If not, its sender has been told to retry. */
+    private boolean admitMessage(Delivery delivery, SendKey key) {
+        Outbox outbox = keeping().outbox();
+        // With unanswered messages of its own, the entity could be blocking the receiver that it is waiting for.
+        if (activation.backlog != null
+                && activation.backlog.isWaitingToErase()
+                && (outbox == null || outbox.unanswered() == 0)) {
+            keeping().putDown();
+            delivery.replyTo().notYet(delivery, delivery.label() + " is about to be erased");
+            return false;
+        }
+        if (activation.failedMessages != null && !activation.failedMessages.admit(key, System.nanoTime())) {
+            keeping().putDown();
+            delivery.replyTo()
+                    .fail(
+                            Verdict.OVERLOADED,
+                            delivery.label() + " has failed on this message before, and has just restarted");
+            return false;
+        }
+        return true;
+    }
+
     /** Returns whether the input being handled is an ask or a tell. */
     boolean isHandlingCaller() {
         return message instanceof Delivery delivery && delivery.isFromCaller();
@@ -170,6 +194,9 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
             if (relay != null && delivery.key() instanceof SettledKey) {
                 relay.settles(); // The receiver may be waiting to be erased, and will ask again.
             }
+            return;
+        }
+        if (delivery.key() instanceof SendKey key && !admitMessage(delivery, key)) {
             return;
         }
         message = delivery;
@@ -347,6 +374,12 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     }
 
     private void backOff(Throwable cause) {
+        if (message instanceof Delivery delivery && delivery.key() instanceof SendKey key) {
+            if (activation.failedMessages == null) {
+                activation.failedMessages = new FailedMessages();
+            }
+            activation.failedMessages.add(key);
+        }
         if (relay != null) {
             relay.backOff(message, cause);
         }

@@ -192,6 +192,9 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
         if (entity.backlog != null) {
             entity.backlog.unblock();
         }
+        if (entity.failedMessages != null) {
+            entity.failedMessages.onRestarted(System.nanoTime());
+        }
         MessageRelay relay = entity.present().relay();
         if (relay != null && relay.hasWorkNow()) {
             entity.wake();
@@ -201,6 +204,7 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
 
     /** It could not start. A remembered entity tries again by itself, others with the next request. */
     private Throwable failed(Activation entity, Throwable cause) {
+        entity.isProbing &= !hasRequestToActivate(entity);
         if (entity.hasFailed || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", entity.label(), cause.toString());
         } else { // the stack is worth its lines once
@@ -318,7 +322,7 @@ record Lifecycle(ShardHost shard, LocalEntities entities) {
             entity.backlog = null;
             return;
         }
-        if (entity.backlog != null && entity.backlog.size() == 0) {
+        if (entity.backlog != null && entity.backlog.isFinished()) {
             entity.backlog = null;
         }
         entity.isProbing = !hasRequestToActivate(entity);

@@ -203,7 +203,7 @@ final class MessageRelay {
         }
         for (Incoming incoming : inbox.toAsk()) {
             hosting.courier()
-                    .isSettled(incoming, inbox.isDraining())
+                    .isSettled(incoming)
                     .whenComplete((isSettled, failure) ->
                             activation.tell(new Assurance(incoming, failure == null && isSettled)));
         }
@@ -258,7 +258,14 @@ final class MessageRelay {
         Inbox inbox = keeper.inbox();
         if (inbox != null) {
             inbox.told(assurance.about(), assurance.isSettled());
-            if (assurance.isSettled()) { // else it would ask for ever
+            boolean isIgnored = !assurance.isSettled()
+                    && inbox.isDraining()
+                    && !hosting.courier()
+                            .isHosted(assurance.about().origin().sender().type());
+            if (isIgnored) {
+                inbox.ignoreForErasure(assurance.about().origin());
+            }
+            if (assurance.isSettled() || isIgnored) { // else it would ask for ever
                 ask(inbox);
             }
         }

@@ -42,6 +42,8 @@ public final class Inbox {
 
     private final Map<Origin, Incoming> last = new LinkedHashMap<>();
     private final Set<Origin> asked = new HashSet<>();
+    /** The senders that an erasure does not wait for. They are still remembered, in case the erasure is abandoned. */
+    private final Set<Origin> ignored = new HashSet<>();
     /** Forgotten, which is not stored yet. */
     private final List<Forgotten> forgotten = new ArrayList<>();
 
@@ -72,6 +74,7 @@ public final class Inbox {
             last.put(incoming.origin(), incoming);
             bytes += bytesOf(incoming) - (before == null ? 0 : bytesOf(before));
             doubted.remove(incoming.origin());
+            ignored.remove(incoming.origin());
         } else if (stored instanceof Forgotten old) {
             drop(old.origin());
         } else if (stored instanceof ForgottenTo to) {
@@ -86,6 +89,7 @@ public final class Inbox {
     private void drop(Origin origin) {
         Incoming dropped = last.remove(origin);
         if (dropped != null) {
+            ignored.remove(origin);
             bytes -= bytesOf(dropped);
             forgottenTo = Math.max(forgottenTo, dropped.number());
         }
@@ -129,7 +133,7 @@ public final class Inbox {
                 break;
             }
             tooMany--;
-            if (asked.add(next.origin())) {
+            if (!ignored.contains(next.origin()) && asked.add(next.origin())) {
                 toAsk.add(next);
             }
         }
@@ -139,7 +143,14 @@ public final class Inbox {
     /** The entity is to be erased: asks all senders, as nobody would know afterwards what was handled. False while there are some. */
     boolean empties() {
         isDraining = true;
-        return last.isEmpty();
+        return last.size() == ignored.size();
+    }
+
+    /** Lets the erasure proceed without a sender that cannot be asked, because no member hosts its type. */
+    public void ignoreForErasure(Origin origin) {
+        if (last.containsKey(origin)) {
+            ignored.add(origin);
+        }
     }
 
     /** Returns whether an erasure is waiting for this inbox to become empty. */
@@ -150,6 +161,7 @@ public final class Inbox {
     /** Goes back to remembering senders, as no erasure is waiting anymore. */
     public void stopDraining() {
         isDraining = false;
+        ignored.clear();
     }
 
     /** Marks the replies to older messages as expired. They are dropped once their senders have confirmed them. */

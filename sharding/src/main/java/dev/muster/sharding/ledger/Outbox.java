@@ -252,11 +252,16 @@ public final class Outbox {
         return paused.isEmpty() ? Long.MAX_VALUE : Math.max(0, paused.element().notBeforeNanos - nowNanos);
     }
 
-    /** Returns whether a message other than {@code ignored} waits for an erasure that waits for this entity. */
-    public boolean isInErasureCycle(long ignored) {
+    /**
+     * Returns whether a message is waiting for an erasure that waits for this entity.
+     *
+     * @param handledNumber the entity's message to itself that asks for the erasure, or 0
+     */
+    public boolean isInErasureCycle(long handledNumber) {
         return lines.values().stream()
-                .anyMatch(line -> line.probes.contains(life.life())
-                        && (line.waiting.size() > 1 || line.waiting.getFirst().number() != ignored));
+                .anyMatch(line -> line.waiting.getFirst().number() == handledNumber
+                        ? line.waiting.size() > 1
+                        : line.probes.contains(life.life()));
     }
 
     /** Returns the {@link ErasureWaits} probes to append when this outbox delays an erasure. */

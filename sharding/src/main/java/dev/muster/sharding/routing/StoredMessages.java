@@ -49,15 +49,20 @@ public final class StoredMessages implements Courier {
     }
 
     @Override
-    public CompletionStage<Boolean> isSettled(Incoming message, boolean isForErasure) {
+    public CompletionStage<Boolean> isSettled(Incoming message) {
         EntityName sender = message.origin().sender();
         SettledKey key = new SettledKey(message.origin().life(), message.number());
         try {
             return ask(sender, SettledKey.NO_REQUEST, key, SettledKey.class, TraceContext.NONE)
                     .handle((reply, failure) -> failure instanceof RequestForgotten);
         } catch (NotYet unknown) {
-            return CompletableFuture.completedFuture(isForErasure && !node.isHostedByAnyMember(sender.type()));
+            return CompletableFuture.completedFuture(false);
         }
+    }
+
+    @Override
+    public boolean isHosted(String typeName) {
+        return node.isHostedByAnyMember(typeName);
     }
 
     @Override

@@ -48,8 +48,11 @@ final class EventCount {
             count.events = sequenceNr;
             return count;
         }
-        // Without checkpoints, no earlier entry is known to be an event.
+        // Without checkpoints the earlier entries are unknown. Counting them as one event keeps them until enough
+        // follow.
         EventCount count = new EventCount(keptEvents, sequenceNr);
+        count.events = 1;
+        count.checkpoints.set(0, new Checkpoint(sequenceNr, 1));
         count.hasOnlyEvents = false;
         List<Checkpoint> stored = new ArrayList<>();
         for (LedgerEntry entry : ledger.entries()) {
@@ -86,8 +89,11 @@ final class EventCount {
 
     /** Returns the highest sequence number that can be deleted while enough events remain, or 0. */
     long deletableTo() {
-        long surplus = events - keptEvents;
-        if (keptEvents == 0) {
+        if (keptEvents == Long.MAX_VALUE) {
+            return 0;
+        }
+        long surplus = Math.max(0, events - keptEvents);
+        if (surplus == events) {
             return sequenceNr;
         }
         long to = 0;

@@ -15,10 +15,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class BacklogTest {
+    private static final int MAX_REQUESTS = 2000;
     private static final long SECOND = 1_000_000_000L;
 
     private final Map<Delivery, String> failures = new LinkedHashMap<>();
-    private final Backlog backlog = new Backlog(Duration.ofSeconds(5), failures::put, 0);
+    private final Backlog backlog = new Backlog(Duration.ofSeconds(5), MAX_REQUESTS, failures::put, 0);
     private boolean hasRoom;
 
     @Test
@@ -66,7 +67,7 @@ class BacklogTest {
         pollAt(4 * SECOND);
         assertThat(pollAt(4 * SECOND)).isSameAs(second);
         hasRoom = false;
-        backlog.block("full", () -> hasRoom);
+        backlog.block("full", false, () -> hasRoom);
 
         pollAt(8 * SECOND);
         assertThat(failures).isEmpty();
@@ -120,6 +121,27 @@ class BacklogTest {
         assertThat(backlog.add(tell("Pay"), 0)).isTrue();
     }
 
+    @Test
+    void tells_are_bounded() {
+        IntStream.range(0, MAX_REQUESTS).forEach(index -> add(tell("Pay"), 0));
+
+        assertThat(backlog.add(tell("Pay"), 0)).isFalse();
+    }
+
+    @Test
+    void a_read_passes_a_reserved_place_and_the_next_attempt_fails() {
+        blocked(once("Pay"));
+        Delivery read = add(ask("Get", 6), 0);
+        assertThat(pollAt(3 * SECOND)).isSameAs(read);
+        assertThat(backlog.poll(3 * SECOND)).isNull();
+        assertThat(backlog.isFinished()).isFalse();
+
+        Delivery retry = add(once("Pay"), 4 * SECOND);
+
+        assertThat(failures.get(retry)).endsWith(Verdict.OVERTAKEN);
+        assertThat(backlog.isFinished()).isTrue();
+    }
+
     private Delivery pollAt(long nowNanos) {
         backlog.tick(nowNanos);
         return backlog.poll(nowNanos);
@@ -127,7 +149,7 @@ class BacklogTest {
 
     private Delivery blocked(Delivery delivery) {
         add(delivery, 0);
-        backlog.block("full", () -> hasRoom);
+        backlog.block("full", false, () -> hasRoom);
         return delivery;
     }
 

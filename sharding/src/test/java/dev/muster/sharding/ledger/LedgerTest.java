@@ -165,6 +165,19 @@ class LedgerTest {
         assertThat(inbox.toAsk()).containsExactly(incoming("old"));
     }
 
+    @Test
+    void a_sender_that_an_erasure_ignores_is_still_recognized() {
+        Ledger ledger = new Ledger(Retention.DEFAULT, 1);
+        Incoming handled = incoming("unhosted");
+        ledger.add(new LedgerPart(0, List.of(), List.of(handled)));
+
+        Objects.requireNonNull(ledger.inbox()).ignoreForErasure(handled.origin());
+
+        assertThat(ledger.hindrance()).isNull();
+        assertThat(ledger.answerTo(new SendKey(handled.origin(), handled.number(), 0)))
+                .isEqualTo(handled.answer());
+    }
+
     private static Incoming incoming(String sender) {
         return new Incoming(new SendKey.Origin(new EntityName("E", sender), 1), 1, Answer.success(Cbor.NONE));
     }

@@ -33,6 +33,17 @@ class EventCountTest {
     }
 
     @Test
+    void ledger_entries_before_the_first_event_can_be_deleted() {
+        EventCount count = new EventCount(100, 0);
+        IntStream.rangeClosed(1, 50).forEach(number -> count.add(number, false));
+        assertThat(count.deletableTo()).isEqualTo(50);
+
+        IntStream.rangeClosed(51, 70).forEach(number -> count.add(number, number == 60));
+
+        assertThat(count.deletableTo()).isEqualTo(59);
+    }
+
+    @Test
     void an_older_snapshot_with_a_ledger_is_not_assumed_to_contain_events() {
         LedgerPart ledger = new LedgerPart(0, List.of(), List.of(new LedgerEntry.Life(1, 1)));
         EventCount count = EventCount.restore(10, 500, ledger);
