@@ -98,8 +98,10 @@ class MoneyIT {
     private static int sendUnder(FaultPlan plan, Cluster cluster, int firstId, BitSet acknowledged) {
         int next = firstId;
         try (PlanRun run = cluster.run(plan)) {
-            while (!run.isOver()) {
-                for (ClusterNode node : cluster.awake()) {
+            for (List<ClusterNode> clients = clients(cluster);
+                    !run.isOver() && !clients.isEmpty();
+                    clients = clients(cluster)) {
+                for (ClusterNode node : clients) {
                     sendThrough(node, next).forEach(acknowledged::set);
                     next += AT_ONCE;
                 }
@@ -109,6 +111,11 @@ class MoneyIT {
         cluster.recover();
         cluster.awaitAllUp();
         return next;
+    }
+
+    /** Leaves out nodes that have downed themselves. They fail at once, which would use up millions of ids to audit. */
+    private static List<ClusterNode> clients(Cluster cluster) {
+        return cluster.awake().stream().filter(node -> !node.isTerminated()).toList();
     }
 
     /** Those that were acknowledged; of the others it is not known whether they were done. */
