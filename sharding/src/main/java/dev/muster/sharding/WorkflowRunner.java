@@ -249,15 +249,38 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             P plan = result == null || result.refusal() != null
                     ? plan()
                     : keep(result.value()).plan();
-            return goOn(run(), plan, saga -> {
-                        saga.giveUp(reason, millis());
-                        saga.worked(at.turn(), millis());
-                    })
+            return goOn(run(), plan, saga -> saga.giveUpAfterSuccess(reason, millis()))
                     .thenReply(this::statusOf);
+        }
+        if (hasSignalToCompensate()) {
+            return compensateSignal(reason).thenReply(this::statusOf);
         }
         return phase == Phase.RUNNING
                 ? goOn(run(), plan(), saga -> saga.giveUp(reason, millis())).thenReply(this::statusOf)
                 : workflow.reply(status());
+    }
+
+    /**
+     * A stored signal for the current step has been acknowledged, so the step is compensated even if {@code keep} fails.
+     * A step without a compensation does not count as done, because that could complete the workflow.
+     */
+    private boolean hasSignalToCompensate() {
+        Progress at = run().progress();
+        WorkflowStep<P, ?> step = steps.get(at.step());
+        return at.phase() == Phase.RUNNING
+                && at.awaited() == Awaited.RETRY
+                && !at.isUnclear()
+                && step != null
+                && step.signal() != null
+                && step.rule().hasUndo()
+                && signals().has(at.step());
+    }
+
+    private Persisted<Run<P>> compensateSignal(String reason) {
+        WorkflowStep<P, ?> step =
+                Objects.requireNonNull(steps.get(run().progress().step()));
+        P plan = keepStoredSignal(step, run(), plan()).plan();
+        return goOn(run(), plan, saga -> saga.giveUpAfterSuccess(reason, millis()));
     }
 
     private Effect<Void> forget() {
@@ -269,8 +292,11 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private Effect<Void> late(int turn) {
-        String reason = "the step [" + run().progress().step() + "] was not done in time";
-        return advance(saga -> saga.late(turn, reason, millis()));
+        Progress at = run().progress();
+        String reason = "the step [" + at.step() + "] was not done in time";
+        return turn == at.turn() && hasSignalToCompensate()
+                ? compensateSignal(reason).thenDone()
+                : advance(saga -> saga.late(turn, reason, millis()));
     }
 
     private Effect<Void> due(int turn) {

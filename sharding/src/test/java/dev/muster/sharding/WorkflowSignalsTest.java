@@ -135,6 +135,40 @@ class WorkflowSignalsTest {
         assertThat(flow.text()).isEqualTo("good");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_signal_that_cannot_be_kept_is_compensated_after_undo_or_the_deadline(boolean isDeadline) {
+        Service refunds = new Service();
+        Harness flow = new Harness(w -> w.waitFor("payment", Note.class)
+                .keep((plan, note) -> raise(new IOException("a bug")))
+                .within(Duration.ofSeconds(30))
+                .undo(plan -> w.call(refunds::call)));
+        flow.kit.ask(new Note("paid")).reply();
+
+        if (isDeadline) {
+            flow.kit.advance(Duration.ofSeconds(31));
+        } else {
+            flow.kit.ask(Scripted.undo("canceled")).reply();
+        }
+
+        assertThat(flow.position()).isEqualTo("UNDOING payment");
+        refunds.last().complete("refunded");
+        assertThat(flow.position()).isEqualTo("UNDONE");
+        assertThat(refunds.keys).hasSize(1);
+    }
+
+    @Test
+    void a_deadline_does_not_complete_a_workflow_whose_last_signal_cannot_be_kept() {
+        Harness flow = new Harness(w -> w.waitFor("approval", Note.class)
+                .keep((plan, note) -> raise(new IOException("a bad note")))
+                .within(Duration.ofSeconds(30)));
+        flow.kit.ask(new Note("bad")).reply();
+
+        flow.kit.advance(Duration.ofSeconds(31));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+    }
+
     @Test
     void an_early_signal_that_an_older_version_has_already_kept_is_not_awaited_again() {
         Harness flow = quoting("note");

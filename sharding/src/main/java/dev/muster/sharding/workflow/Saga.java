@@ -262,6 +262,14 @@ public final class Saga {
         }
     }
 
+    /** Gives up at a step that is known to have succeeded, so that it is compensated too. */
+    public void giveUpAfterSuccess(String reason, long nowMillis) {
+        if (undoBecause.isEmpty()) {
+            undoBecause = readable(reason);
+        }
+        worked(turn, nowMillis);
+    }
+
     /** Whether the value that a step waits for may come now. It may come before the step. */
     public boolean takes(String name) {
         return phase == Phase.RUNNING
