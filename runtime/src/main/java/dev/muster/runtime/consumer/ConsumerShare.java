@@ -160,6 +160,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     /** Counts the reports since the phase or the event in progress last changed. */
     private int reportsWithoutProgress;
 
+    /** Counts the timeouts since the offset last advanced. */
     private int timeouts;
 
     ConsumerShare(Consumers consumers) {
@@ -318,6 +319,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
         EntityEvent<?> next = reader().next();
         if (events.reached().isPresent()) {
             failuresInRow = 0;
+            // Only the last timeout can belong to the event at which the batch has failed.
+            timeouts = events.failure().isPresent() ? Math.min(timeouts, 1) : 0;
             clearFailureOf(Phase.HANDLING);
         }
         if (events.failure().isPresent()) {

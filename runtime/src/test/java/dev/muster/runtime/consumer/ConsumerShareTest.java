@@ -136,6 +136,25 @@ class ConsumerShareTest {
     }
 
     @Test
+    void the_time_limit_returns_to_five_minutes_when_the_share_has_advanced() {
+        CompletableFuture<Void> unusedFirst = nextCall();
+        share.advance(Duration.ofSeconds(310));
+        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        share.advance(Duration.ofSeconds(1));
+        CompletableFuture<Void> retry = nextCall();
+        share.ask(new ConsumerShare.Pause()); // Ends the batch after this event.
+        retry.complete(null);
+        awaitReport(report -> !((ConsumerShare.Progress) share.state()).offset().isEmpty());
+        share.ask(new ConsumerShare.Resume());
+        CompletableFuture<Void> unusedSecond = nextCall();
+
+        share.advance(Duration.ofSeconds(310));
+
+        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        assertThat(report().failure().orElse("")).contains("[Order|o1#2]");
+    }
+
+    @Test
     void a_function_that_blocks_is_interrupted_and_retried() {
         blocks = true;
         CompletableFuture<Void> unused = nextCall();
