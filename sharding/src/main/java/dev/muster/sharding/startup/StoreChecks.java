@@ -9,6 +9,7 @@ import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.placement.TypeRoles;
 import dev.muster.sharding.release.Contract;
 import dev.muster.sharding.release.ReleaseRoles;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -55,6 +56,7 @@ public final class StoreChecks {
     /** The scope of the log of durable keys. No entity type has a colon in its name. */
     private static final String DURABLE_KEYS = "muster:durable-keys";
 
+    private static final Duration RETRY_TIME = Duration.ofSeconds(30);
     private static final int DEFAULT_SHARDS = 256;
     private static final int MAX_LISTED_CANDIDATES = 8;
     private static final Logger LOG = OneLineLogger.of(StoreChecks.class);
@@ -93,7 +95,7 @@ public final class StoreChecks {
         this.clusterName = config.getString(CLUSTER_NAME);
         this.durableLogIds = durableLogIds;
         this.protocolHash = protocolHash;
-        this.scanner = new StoreScanner(views);
+        this.scanner = new StoreScanner(views, RETRY_TIME);
         this.store = new SettingsStore(system, scanner);
         this.protocols = Protocols.of(system).all();
         entityTypes.stream()

@@ -10,6 +10,7 @@ import dev.muster.sharding.ledger.LedgerPart;
 import dev.muster.sharding.storage.LedgerReader;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +30,7 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Reads wake-up schedules, lists of remembered entities and ledgers straight from the store. It takes no fence and needs no entity class, so it can run
- * beside a live cluster. Calls block, and throw {@link IllegalStateException} when the store fails. Thread safe.
+ * beside a live cluster. Calls block, and throw {@link IllegalStateException} when the store keeps failing. Thread safe.
  */
 final class StoreScanner {
     /** Each read is a round trip to the store, so several are kept in flight. */
@@ -37,11 +38,19 @@ final class StoreScanner {
 
     private static final int MAX_ATTEMPTS = 3;
 
-    private final Supplier<StoreView> readers;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** Takes a new reader for each task, because a reader has a deadline. */
-    StoreScanner(Supplier<StoreView> readers) {
+    private final Supplier<StoreView> readers;
+    private final Duration retryTime;
+
+    /**
+     * Takes a new reader for each task, because a reader has a deadline.
+     *
+     * @param retryTime how long a failing read is repeated
+     */
+    StoreScanner(Supplier<StoreView> readers, Duration retryTime) {
         this.readers = readers;
+        this.retryTime = retryTime;
     }
 
     /** The wake-up time in epoch milliseconds of each entity in a shard's schedule. Every entity with a reminder or an unsent message is in it. */
@@ -141,8 +150,7 @@ final class StoreScanner {
             }
             return Optional.empty();
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("the start was interrupted while the node read the store", e);
+            throw interrupted(e);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IllegalStateException(cause.getMessage(), cause);
@@ -159,9 +167,27 @@ final class StoreScanner {
         return highest;
     }
 
+    /** A scan consists of thousands of reads, so one that fails or times out is repeated. The task must have no side effects. */
     private <T> T read(Function<StoreView, T> task) {
-        try (StoreView reader = readers.get()) {
-            return task.apply(reader);
+        long deadlineNanos = System.nanoTime() + retryTime.toNanos();
+        while (true) {
+            try (StoreView reader = readers.get()) {
+                return task.apply(reader);
+            } catch (IllegalStateException failure) {
+                if (System.nanoTime() - deadlineNanos >= 0) {
+                    throw failure;
+                }
+            }
+            try {
+                Thread.sleep(RETRY_PAUSE.toMillis());
+            } catch (InterruptedException e) {
+                throw interrupted(e);
+            }
         }
+    }
+
+    private static IllegalStateException interrupted(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new IllegalStateException("the start was interrupted while the node read the store", cause);
     }
 }

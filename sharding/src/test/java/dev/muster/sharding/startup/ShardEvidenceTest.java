@@ -3,6 +3,7 @@ package dev.muster.sharding.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.placement.ShardId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -39,9 +40,11 @@ class ShardEvidenceTest {
         Map<Integer, List<String>> listed = IntStream.range(0, entities)
                 .mapToObj(number -> "entity-" + number)
                 .collect(Collectors.groupingBy(id -> ShardId.of(id, shards).number()));
-        StoreScanner scanner = new StoreScanner(() -> {
-            throw new AssertionError("the lists are in memory");
-        });
+        StoreScanner scanner = new StoreScanner(
+                () -> {
+                    throw new AssertionError("the lists are in memory");
+                },
+                Duration.ZERO);
         evidence.collect(scanner, ShardEvidence.MAX_SHARDS, shard -> listed.getOrDefault(shard, List.of()));
     }
 }
