@@ -7,12 +7,14 @@ import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.Answer;
 import dev.muster.sharding.delivery.EntityName;
 import dev.muster.sharding.delivery.SendKey;
 import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.forms.Comparison;
 import dev.muster.sharding.forms.Forms;
 import dev.muster.sharding.forwarding.Forwarder;
+import dev.muster.sharding.ledger.DeferredReaction;
 import dev.muster.sharding.ledger.LedgerEntry.Incoming;
 import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
 import dev.muster.sharding.ledger.LedgerEntry.Reminder;
@@ -28,8 +30,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 
 /**
@@ -186,10 +190,28 @@ final class PendingWorkCheck {
     }
 
     private Optional<String> checkReminder(EntityName entity, Reminder reminder) {
+        DeferredReaction deferred = DeferredReaction.of(reminder);
+        if (deferred != null) {
+            return checkDeferredReaction(entity, deferred);
+        }
         String pending = entity + " has the pending reminder [" + reminder.name() + "]";
         return dropped.contains(entity.type())
                 ? Optional.of(droppedWith(entity.type(), pending))
                 : checkRequest(entity.type(), reminder.request(), pending);
+    }
+
+    /** The handler of a deferred reply gets the message and the reply, so both are decoded with the receiver's protocol. */
+    private Optional<String> checkDeferredReaction(EntityName sender, DeferredReaction deferred) {
+        Outgoing message = deferred.message();
+        String receiverType = message.to().type();
+        String pending = sender + " has not yet handled the answer to its message "
+                + message.message().name() + " to " + message.to();
+        return Stream.of(sender.type(), receiverType)
+                .filter(dropped::contains)
+                .findFirst()
+                .map(type -> droppedWith(type, pending))
+                .or(() -> checkRequest(receiverType, message.message(), pending))
+                .or(() -> checkReply(message, () -> Optional.of(deferred.answer()), pending));
     }
 
     private Optional<String> checkMessage(SendKey.Origin origin, Outgoing message) {
@@ -212,7 +234,11 @@ final class PendingWorkCheck {
                     + " of " + request.cbor().size()
                     + " bytes. Keep the previous limit until the message has been delivered");
         }
-        return checkRequest(receiverType, request, pending).or(() -> checkReply(origin, message, pending));
+        // The receiver answers a resent message with the reply that it has stored.
+        Supplier<Optional<Answer>> stored = () -> lastHandled(origin, message)
+                .filter(last -> last.number() == message.number())
+                .map(Incoming::answer);
+        return checkRequest(receiverType, request, pending).or(() -> checkReply(message, stored, pending));
     }
 
     private Optional<String> checkRequest(String type, Encoded request, String pending) {
@@ -232,19 +258,15 @@ final class PendingWorkCheck {
         }
     }
 
-    /** The receiver answers a resent message with the reply that it has stored. */
-    private Optional<String> checkReply(SendKey.Origin origin, Outgoing message, String pending) {
+    private Optional<String> checkReply(Outgoing message, Supplier<Optional<Answer>> stored, String pending) {
         TypeProtocol protocol = own.get(message.to().type());
         if (protocol == null || !contains(changedReplies, protocol.name(), message.message())) {
             return Optional.empty();
         }
         try {
-            lastHandled(origin, message)
-                    .filter(last ->
-                            last.number() == message.number() && last.answer().verdict() == Verdict.SUCCESS)
-                    .ifPresent(last -> protocol.reply(
-                            protocol.requestClass(message.message()),
-                            last.answer().value()));
+            stored.get()
+                    .filter(answer -> answer.verdict() == Verdict.SUCCESS)
+                    .ifPresent(answer -> protocol.reply(protocol.requestClass(message.message()), answer.value()));
             return Optional.empty();
         } catch (UnserializableMessage unreadable) {
             return Optional.of(pending + ", whose stored reply this release cannot read: " + unreadable.getMessage()
@@ -268,6 +290,7 @@ final class PendingWorkCheck {
                 ? "this release has no consumers"
                 : "this release does not have the entity type " + type;
         return missing + ", but " + pending + ". Run a release that has it until its work is done, or add \"" + type
-                + "\" to " + StoreChecks.RETIRED_TYPES + " to abandon that work";
+                + "\" to " + StoreChecks.RETIRED_TYPES
+                + " to abandon that work. Other nodes that host the type keep serving it";
     }
 }
