@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.sharding.codec.Protocols;
+import dev.muster.sharding.release.Releases;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.InternalActorRef;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -77,7 +81,36 @@ class LostLeaseTest {
         }
     }
 
-    private void loseLease() {
+    /** A node without a lease may have been removed, so it cannot know that no other release has a member. */
+    @Test
+    void the_release_contract_is_settled_only_with_a_lease() {
+        ExtendedActorSystem system = (ExtendedActorSystem) kit.system().classicSystem();
+        new Releases(system, "former").agree().toCompletableFuture().join();
+        Protocols.of(system).add(TestProtocols.of(EntityType.of(NewType.class, NewType::new)));
+        Releases next = new Releases(system, "next");
+        next.agree().toCompletableFuture().join();
+        Callable<Boolean> isSettled =
+                () -> next.read().toCompletableFuture().join().absent().isEmpty();
+        InternalActorRef renewing = loseLease();
+
+        next.follow(system, false);
+
+        Awaitility.await()
+                .during(Duration.ofMillis(1500))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> !isSettled.call());
+        renewing.resume(null);
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(isSettled);
+    }
+
+    static final class NewType extends DurableEntity<NewType, Long> {
+        NewType() {
+            super(0L);
+        }
+    }
+
+    /** Returns the suspended actor that renews the lease. */
+    private InternalActorRef loseLease() {
         ActorRef renewing = Adapter.toClassic(kit.system())
                 .actorSelection("/system/cluster/core/daemon/downingProvider")
                 .resolveOne(Duration.ofMinutes(1))
@@ -87,5 +120,6 @@ class LostLeaseTest {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> !NodeLease.of(kit.system()).isValid());
+        return (InternalActorRef) renewing;
     }
 }
