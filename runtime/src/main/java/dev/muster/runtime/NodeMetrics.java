@@ -52,7 +52,7 @@ final class NodeMetrics {
         entities(parts.sharding.counters());
         add(
                 "muster_entity_unanswered_messages",
-                "Messages that entities in memory have stored for others, and that are not answered yet.",
+                "Stored messages of the entities on this node that are not answered yet.",
                 parts.sharding.unansweredMessages());
         add(
                 "muster_workflows_stuck",

@@ -45,7 +45,7 @@ final class BatchControl {
         } catch (Exception thrown) {
             throw explain(thrown);
         } finally {
-            setCaller(null);
+            clearCaller();
             Thread.interrupted(); // An interrupt must not leak into the commit or the next event.
         }
     }
@@ -69,7 +69,7 @@ final class BatchControl {
         CompletableFuture<?> abandoned;
         synchronized (this) {
             timeout = reason;
-            abandoned = awaited;
+            abandoned = caller == null ? awaited : null;
             if (caller != null) {
                 caller.interrupt();
             }
@@ -79,8 +79,14 @@ final class BatchControl {
         }
     }
 
-    private synchronized void setCaller(@Nullable Thread thread) {
+    private synchronized void setCaller(Thread thread) {
         caller = thread;
+    }
+
+    private synchronized void clearCaller() {
+        if (Thread.currentThread().equals(caller)) {
+            caller = null;
+        }
     }
 
     private synchronized Exception explain(Exception thrown) {

@@ -42,6 +42,6 @@ public record ConsumerDefinition<V>(String name, Class<?> type, BiFunction<Node,
     public static <V> ConsumerDefinition<V> calling(
             String name, Class<?> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
         return new ConsumerDefinition<>(
-                name, type, (node, threads) -> new InTurn<>(threads, (part, run, event) -> function.apply(event)));
+                name, type, (node, threads) -> new InTurn<>(threads, (batch, event) -> function.apply(event)));
     }
 }

@@ -69,7 +69,7 @@ public final class ConsumerKit<E extends Entity<E>, V> {
             Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
         List<Message> sent = new ArrayList<>();
         Set<String> counted = new HashSet<>();
-        InTurn.Handler<V> handler = (part, run, event) -> {
+        InTurn.Handler<V> handler = (batch, event) -> {
             List<Message> messages = CollectingSender.collect(function, event, ConsumerKit::message);
             if (!messages.isEmpty() && counted.add(event.key())) {
                 sent.addAll(messages);
@@ -87,8 +87,7 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     /** One that does anything else, at least once. */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
-        return new ConsumerKit<>(
-                thread -> new InTurn<>(thread, (part, run, event) -> function.apply(event)), List.of());
+        return new ConsumerKit<>(thread -> new InTurn<>(thread, (batch, event) -> function.apply(event)), List.of());
     }
 
     /**

@@ -12,7 +12,7 @@ import java.util.concurrent.RejectedExecutionException;
 final class InTurn<V> implements Target<V> {
     @FunctionalInterface
     interface Handler<V> {
-        CompletionStage<?> handle(Part part, long run, EntityEvent<V> event);
+        CompletionStage<?> handle(Batch<V> batch, EntityEvent<V> event);
 
         /** See {@link Target#forget}. */
         default CompletionStage<?> forget(String consumer) {
@@ -80,7 +80,7 @@ final class InTurn<V> implements Target<V> {
         control.begin(event);
         try {
             return control.await(Objects.requireNonNull(
-                    control.call(() -> handler.handle(batch.part(), batch.run(), event)),
+                    control.call(() -> handler.handle(batch, event)),
                     "the function must return a CompletionStage, returned null"));
         } catch (Throwable thrown) {
             return CompletableFuture.failedFuture(thrown);

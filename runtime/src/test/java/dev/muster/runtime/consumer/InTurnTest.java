@@ -13,7 +13,7 @@ class InTurnTest {
     void a_function_that_returns_no_stage_is_told_to() {
         EventOffset offset = new EventOffset("1");
         EntityEvent<String> event = new EntityEvent<>("Order|17", 1, Instant.EPOCH, offset, "placed");
-        InTurn<String> mails = new InTurn<>(Runnable::run, (part, run, placed) -> null);
+        InTurn<String> mails = new InTurn<>(Runnable::run, (batch, placed) -> null);
 
         Target.Outcome outcome = mails.handle(new Batch<>(
                         new Part("mails", 3), 1, Layout.RANGES, offset, List.of(event), new BatchControl(() -> false)))

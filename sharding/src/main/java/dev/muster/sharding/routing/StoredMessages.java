@@ -73,6 +73,9 @@ public final class StoredMessages implements Courier {
 
     @Override
     public @Nullable Object decodeReply(Outgoing message, Cbor reply) {
+        if (node.isRetired(message.to().type())) {
+            return null; // Its class is gone, and so is the reply handler.
+        }
         TypeProtocol protocol = region(message.to()).protocol();
         return protocol.reply(protocol.requestClass(message.message()), reply);
     }
