@@ -104,7 +104,7 @@
     <failsafe.rerunFailingTestsCount>1</failsafe.rerunFailingTestsCount>
     <surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount>
     <skipTests>false</skipTests>
-    <muster.api.update>false</muster.api.update>
+    <api.update>false</api.update>
     <!-- Which tests run, by tag. The profiles slow and chaos run the excluded ones. -->
     <muster.test.excluded>slow,chaos</muster.test.excluded>
     <muster.test.groups/>
@@ -543,7 +543,7 @@
             <groups>${muster.test.groups}</groups>
             <systemPropertyVariables>
               <jazzer.hooks>${jazzer.hooks}</jazzer.hooks>
-              <muster.api.update>${muster.api.update}</muster.api.update>
+              <api.update>${api.update}</api.update>
               <!-- Pekko's test kits give up after 3 s, and 10 s for the end of a system: too soon for a busy machine. -->
               <pekko.actor.testkit.typed.single-expect-default>1m</pekko.actor.testkit.typed.single-expect-default>
               <pekko.actor.testkit.typed.system-shutdown-default>2m</pekko.actor.testkit.typed.system-shutdown-default>
@@ -654,7 +654,7 @@
       <!-- Runs only ApiTest, and lets it add new public signatures to the api.txt files. -->
       <id>update-api</id>
       <properties>
-        <muster.api.update>true</muster.api.update>
+        <api.update>true</api.update>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <test>ApiTest</test>
       </properties>

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A program goes on working with later releases: what it may use stands in the {@code api.txt} of each module, and nothing there goes or changes. */
 class ApiTest {
-    private static final String UPDATE_PROPERTY = "muster.api.update";
+    private static final String UPDATE_PROPERTY = "api.update";
     private static final String UPDATE_COMMAND = "./mvnw -B test -Pupdate-api -pl multi-jvm-tests -am";
 
     private static final SortedSet<String> API = PublicApi.of(List.of(
