@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class MixedFeaturesTest {
     private static final int ACCOUNTS = 12;
-    private static final int REQUESTS = Integer.getInteger("muster.test.requests", 600);
+    private static final int REQUESTS = Integer.getInteger("requests", 600);
     private static final AtomicBoolean IS_FAULTY = new AtomicBoolean();
     private static final AtomicLong DEPOSITED = new AtomicLong();
     private static final AtomicLong WITHDRAWN = new AtomicLong();
@@ -99,7 +99,7 @@ class MixedFeaturesTest {
 
     @Test
     void money_is_conserved_and_every_message_is_answered(@TempDir Path snapshots) {
-        long seed = Long.getLong("muster.test.seed", 1);
+        long seed = Long.getLong("seed", 1);
         EntitySettings settings = TestNode.PATIENT
                 .withPassivateAfter(Duration.ofMillis(30))
                 .withCapacity(ACCOUNTS / 2)

@@ -16,7 +16,6 @@ import dev.muster.sharding.ledger.LedgerEntry.Unneeded;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,8 +160,7 @@ public final class Ledger {
             answers.expire(nowMillis);
         }
         if (inbox != null) {
-            inbox.expireBefore(TimeUnit.MILLISECONDS.toMicros(
-                    nowMillis - retention.longest().toMillis()));
+            inbox.expireBefore((nowMillis - retention.longest().toMillis()) * 1000);
         }
     }
 
