@@ -26,7 +26,7 @@ class ConsumersIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=few")
     void views_are_right_when_the_nodes_that_make_them_are_killed(Cluster cluster) {
         TransfersIT.requireRightBalances(cluster, 1);

@@ -30,6 +30,7 @@ class SleepingShardsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_workflow_goes_on_after_a_stop_of_the_whole_cluster(@TempDir Path data) {
         Node.Builder sleepers = Node.named("sleepers").data(data).entity(Sleeper.class, Sleeper::new);
         try (Node node = sleepers.start()) {

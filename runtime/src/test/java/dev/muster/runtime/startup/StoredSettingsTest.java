@@ -37,6 +37,7 @@ class StoredSettingsTest {
     }
 
     @Test
+    @Tag("slow")
     void another_number_of_shards_is_refused_even_on_request_while_reminders_are_pending() {
         storeReminders(8);
 
