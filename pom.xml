@@ -25,29 +25,29 @@
   </developers>
 
   <modules>
-    <module>runtime/bom</module>
-    <module>build-support</module>
-    <module>faults</module>
-    <module>harness</module>
+    <module>packaging/bom</module>
+    <module>test-support/build-support</module>
+    <module>test-support/faults</module>
+    <module>test-support/harness</module>
     <module>membership</module>
-    <module>simulation</module>
+    <module>test-support/simulation</module>
     <module>sharding</module>
     <module>crdt</module>
-    <module>persistence/cassandra-server</module>
+    <module>test-support/cassandra-server</module>
     <module>persistence</module>
     <module>runtime</module>
-    <module>artefacts/core</module>
-    <module>artefacts/sqlite</module>
-    <module>artefacts/cassandra</module>
-    <module>artefacts/archetype</module>
-    <module>micrometer</module>
-    <module>spring</module>
-    <module>ctl</module>
+    <module>packaging/core</module>
+    <module>packaging/sqlite</module>
+    <module>packaging/cassandra</module>
+    <module>packaging/archetype</module>
+    <module>integrations/micrometer</module>
+    <module>integrations/spring</module>
+    <module>tools/ctl</module>
     <module>deploy</module>
     <module>multi-jvm-tests</module>
     <module>samples</module>
-    <module>samples/kotlin</module>
-    <module>benchmarks</module>
+    <module>integrations/kotlin</module>
+    <module>tools/benchmarks</module>
   </modules>
 
   <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
@@ -744,7 +744,7 @@
       </build>
     </profile>
     <profile>
-      <!-- All that Maven Central asks for; artefacts/try-release runs it into a folder. -->
+      <!-- All that Maven Central asks for; packaging/try-release runs it into a folder. -->
       <id>central</id>
       <build>
         <plugins>

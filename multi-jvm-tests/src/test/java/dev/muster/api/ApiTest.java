@@ -68,9 +68,9 @@ class ApiTest {
         "crdt, crdt",
         "persistence, persistence",
         "runtime, runtime",
-        "micrometer, micrometer",
-        "spring, spring",
-        "faults, faults",
+        "integrations/micrometer, micrometer",
+        "integrations/spring, spring",
+        "test-support/faults, faults",
         "multi-jvm-tests, testkit"
     })
     void what_programs_may_use_stays_as_it_is(String module, String name) throws IOException {

@@ -3,7 +3,6 @@ package dev.muster.shape;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,6 +26,7 @@ class PackagesTest {
     private static final String CAPABILITY = "dev\\.muster\\.([a-z]+\\.[a-z0-9]+)[.;]";
     private static final Pattern OWN = Pattern.compile("(?m)^package " + CAPABILITY);
     private static final Pattern USED = Pattern.compile("(?m)^import (?:static )?" + CAPABILITY);
+    private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
 
     @Test
     void no_packages_depend_on_each_other_in_a_circle() throws IOException {
@@ -72,13 +73,13 @@ class PackagesTest {
     /** Nothing below {@code target} is looked at, where files of other tests come and go. */
     private static List<Path> mainSources(Path repository) throws IOException {
         List<Path> sources = new ArrayList<>();
-        try (DirectoryStream<Path> modules = Files.newDirectoryStream(repository)) {
-            for (Path module : modules) {
-                Path main = module.resolve("src/main/java");
-                if (Files.isDirectory(main)) {
-                    try (Stream<Path> files = Files.walk(main)) {
-                        files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
-                    }
+        for (MatchResult module : MODULE.matcher(Files.readString(repository.resolve("pom.xml")))
+                .results()
+                .toList()) {
+            Path main = repository.resolve(module.group(1)).resolve("src/main/java");
+            if (Files.isDirectory(main)) {
+                try (Stream<Path> files = Files.walk(main)) {
+                    files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
                 }
             }
         }

@@ -1,0 +1,256 @@
+package dev.muster.cassandra;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One Cassandra node in a process of its own, on loopback, with one copy of everything. The process ends when this one does, however
+ * that happens. Thread safe.
+ *
+ * <p>Its jars are beside this class, in a folder that Maven fills; they are on no other class path.
+ */
+public final class CassandraServer implements AutoCloseable {
+    /** The name of the data centre, which every client must say. */
+    public static final String DATACENTER = "datacenter1";
+
+    static final String LOG_FILE = "cassandra.log";
+
+    /** The newest Java that this Cassandra supports. Later ones let nobody set a security manager. */
+    private static final int NEWEST_JAVA = 17;
+
+    /** Names another Java than the one that runs this. */
+    private static final String JAVA_HOME = "MUSTER_CASSANDRA_JAVA_HOME";
+
+    private static final Duration START_LIMIT = Duration.ofMinutes(3);
+    private static final int CONNECT_MILLIS = 500;
+    private static final String LOOPBACK = "127.0.0.1";
+
+    private final Process process;
+    private final Endpoint endpoint;
+    private final Path log;
+
+    /**
+     * How one server differs from another.
+     *
+     * @param settings more lines for its {@code cassandra.yaml}
+     * @param flags more flags for its JVM
+     * @param keeper the process with which it ends
+     */
+    record Launch(String settings, List<String> flags, ProcessHandle keeper) {}
+
+    /**
+     * Where a server listens.
+     *
+     * @param port the port for clients
+     * @param storagePort the port for other servers, which is the same throughout a ring
+     * @param seeds the hosts of all servers in the ring
+     */
+    record Endpoint(String host, int port, int storagePort, List<String> seeds) {}
+
+    private CassandraServer(Process process, Endpoint endpoint, Path log) {
+        this.process = process;
+        this.endpoint = endpoint;
+        this.log = log;
+    }
+
+    /**
+     * Starts a node and waits until it can be reached.
+     *
+     * @param folder where its data and its log go; what an earlier node left there is there again
+     * @param port where clients reach it; 0 takes a free one
+     * @throws IllegalStateException if it does not start; the message says why
+     */
+    public static CassandraServer start(Path folder, int port) throws IOException, InterruptedException {
+        return start(folder, port, new Launch("", List.of(), ProcessHandle.current()));
+    }
+
+    /** As {@link #start(Path, int)} on a free port, with more lines in its {@code cassandra.yaml}. */
+    public static CassandraServer startWith(String settings, Path folder) throws IOException, InterruptedException {
+        return start(folder, 0, new Launch(settings, List.of(), ProcessHandle.current()));
+    }
+
+    /** As {@link #start(Path, int)} on a free port, with JVM flags that override the frugal defaults. */
+    public static CassandraServer startWithFlags(List<String> flags, Path folder)
+            throws IOException, InterruptedException {
+        return start(folder, 0, new Launch("", flags, ProcessHandle.current()));
+    }
+
+    static CassandraServer start(Path folder, int port, Launch launch) throws IOException, InterruptedException {
+        int storagePort = free(0);
+        Endpoint endpoint = new Endpoint(LOOPBACK, free(port), storagePort, List.of(LOOPBACK));
+        CassandraServer server = spawn(folder, endpoint, CommitLogSync.PERIODIC, launch);
+        try {
+            server.awaitClients();
+            return server;
+        } catch (IllegalStateException | InterruptedException failed) {
+            server.close();
+            throw failed;
+        }
+    }
+
+    /** Starts the process without waiting for it to accept clients. */
+    static CassandraServer spawn(Path folder, Endpoint endpoint, CommitLogSync commitLog, Launch launch)
+            throws IOException {
+        Files.createDirectories(folder);
+        Path log = folder.resolve(LOG_FILE);
+        Process process = new ProcessBuilder(command(folder.toAbsolutePath(), endpoint, commitLog, launch))
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
+        return new CassandraServer(process, endpoint, log);
+    }
+
+    /** Why no node can be started here, if that is so. */
+    public static Optional<String> obstacle() {
+        int present = Runtime.version().feature();
+        return System.getenv(JAVA_HOME) != null || present <= NEWEST_JAVA
+                ? Optional.empty()
+                : Optional.of("Cassandra does not run on Java " + present + "; set " + JAVA_HOME + " to a JDK "
+                        + NEWEST_JAVA);
+    }
+
+    /** Where clients reach it, as {@code host:port}. */
+    public String address() {
+        return endpoint.host() + ":" + endpoint.port();
+    }
+
+    /** The process, to be paused or watched. */
+    ProcessHandle process() {
+        return process.toHandle();
+    }
+
+    /** Where it writes what it does. */
+    public Path log() {
+        return log;
+    }
+
+    /** Ends the process as {@code kill -9} does. */
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+
+    void awaitClients() throws InterruptedException {
+        long startNanos = System.nanoTime();
+        while (!isReachable()) {
+            if (process.waitFor(100, TimeUnit.MILLISECONDS)) {
+                throw new IllegalStateException("Cassandra ended before it was up; its log: " + log);
+            }
+            if (System.nanoTime() - startNanos > START_LIMIT.toNanos()) {
+                throw new IllegalStateException(
+                        "Cassandra was not up after " + START_LIMIT.toSeconds() + " s; its log: " + log);
+            }
+        }
+    }
+
+    private boolean isReachable() {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);
+            return true;
+        } catch (IOException notYet) {
+            return false;
+        }
+    }
+
+    private static List<String> command(Path folder, Endpoint endpoint, CommitLogSync commitLog, Launch launch)
+            throws IOException {
+        List<String> seeds = endpoint.seeds().stream()
+                .map(host -> host + ":" + endpoint.storagePort())
+                .toList();
+        Path settings = folder.resolve("cassandra.yaml");
+        Files.writeString(
+                settings,
+                resource("cassandra.yaml")
+                                .replace("${folder}", folder.toString())
+                                .replace("${host}", endpoint.host())
+                                .replace("${seeds}", String.join(",", seeds))
+                                .replace("${commit-log}", commitLog.settings())
+                                .replace("${port}", Integer.toString(endpoint.port()))
+                                .replace("${storage-port}", Integer.toString(endpoint.storagePort()))
+                        + launch.settings());
+        Path flags = folder.resolve("java.flags");
+        Files.writeString(flags, resource("java.flags"));
+        List<String> command = new ArrayList<>();
+        command.add(java().toString());
+        command.add("@" + flags);
+        command.addAll(launch.flags());
+        command.add("-Dcassandra.config=" + settings.toUri());
+        command.add("-Dcassandra.storagedir=" + folder);
+        command.add("-Dlogback.configurationFile=dev/muster/cassandra/logback.xml");
+        command.add("-cp");
+        command.add(classPath());
+        command.add("dev.muster.cassandra.CassandraMain");
+        command.add(Long.toString(launch.keeper().pid()));
+        return command;
+    }
+
+    private static Path java() {
+        obstacle().ifPresent(reason -> {
+            throw new IllegalStateException(reason);
+        });
+        String chosen = System.getenv(JAVA_HOME);
+        return Path.of(chosen == null ? System.getProperty("java.home") : chosen, "bin", "java");
+    }
+
+    private static String classPath() {
+        Path jars = jars();
+        if (!Files.isDirectory(jars)) {
+            throw new IllegalStateException(
+                    "Cassandra's jars are not in " + jars
+                            + "; Maven has to build test-support/cassandra-server in the same run: add -am to -pl, and -Pserver to -DskipTests");
+        }
+        return classes() + File.pathSeparator + jars.resolve("*");
+    }
+
+    /** Where the server's jars are: beside the classes of this module, if nobody says otherwise. */
+    static Path jars() {
+        return Path.of(System.getProperty(
+                "muster.cassandra.jars", classes().resolveSibling("lib").toString()));
+    }
+
+    private static Path classes() {
+        try {
+            return Path.of(CassandraServer.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+        } catch (URISyntaxException impossible) {
+            throw new AssertionError("a class of ours must come from a file", impossible);
+        }
+    }
+
+    private static String resource(String name) throws IOException {
+        try (InputStream resource = CassandraServer.class.getResourceAsStream(name)) {
+            if (resource == null) {
+                throw new AssertionError(name + " is missing");
+            }
+            return new String(resource.readAllBytes(), UTF_8);
+        }
+    }
+
+    /** The port, if nobody listens there: whoever does would be taken for the server. 0 finds one. */
+    private static int free(int port) throws IOException {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        } catch (BindException taken) {
+            throw new IllegalStateException("port " + port + " is in use; --port chooses another", taken);
+        }
+    }
+}
