@@ -1,4 +1,4 @@
-# Three nodes of the cluster "shop". Replace the name, the image and Cassandra's address; docs/deployment.md has the rest.
+# Three nodes of the cluster "shop". Replace the name, the image and Cassandra's address; docs/operations/deployment.md has the rest.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * What a cluster of two, three or five nodes gives when some of it is lost: how long until all entities answer again, through each node that
- * is left. Prints the rows of the table in docs/operations.md, as {@code outage}.
+ * is left. Prints the rows of the table in docs/operations/running.md, as {@code outage}.
  */
 @Tag("chaos")
 class OutageIT {

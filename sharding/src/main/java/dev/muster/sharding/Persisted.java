@@ -121,7 +121,7 @@ public final class Persisted<S> {
      * Stores a repeating reminder with this write. Occurrences that pass while the cluster is down fire once. A fixed time of
      * day fires exactly once on each matching day, even when the clocks change.
      *
-     * @param cron a crontab(5) expression, such as {@code 0 6 * * MON-FRI} or {@code @daily}; {@code docs/delivery.md} describes
+     * @param cron a crontab(5) expression, such as {@code 0 6 * * MON-FRI} or {@code @daily}; {@code docs/guides/delivery.md} describes
      *     the dialect
      * @throws IllegalArgumentException if the expression is invalid or never matches
      */

@@ -54,7 +54,7 @@ class RelayTest {
         requireConstantCost(1000);
     }
 
-    @SuppressWarnings("SystemOut") // the figures of docs/scale.md
+    @SuppressWarnings("SystemOut") // the figures of docs/reference/scale.md
     private void requireConstantCost(int nodes) {
         start(nodes);
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *    '--- a member of a confirmed cluster is seen --> JOINING --- joined ----------------------------> MEMBER
  * }</pre>
  *
- * <p>Why two clusters cannot arise is argued in docs/design/formation.md. In short: a founder needs the votes of a majority, a node
+ * <p>Why two clusters cannot arise is argued in docs/internals/formation.md. In short: a founder needs the votes of a majority, a node
  * votes for one candidate at a time, and a cluster that is not confirmed is dissolved before any of its votes ends.
  */
 @Pure

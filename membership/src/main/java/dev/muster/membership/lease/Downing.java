@@ -36,7 +36,7 @@ import java.util.TreeSet;
  *                                                                       removed <---- Pekko ---- CLEARED, downed
  * }</pre>
  *
- * <p>Why no two nodes act for one entity is argued in docs/design/split-brain.md. In short: a lease needs a quorum, a claim needs one, and
+ * <p>Why no two nodes act for one entity is argued in docs/internals/split-brain.md. In short: a lease needs a quorum, a claim needs one, and
  * any two share a member, which does not grant what it has agreed to refuse.
  */
 @Pure

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 
 /**
  * What a node makes of what it hears of others: the precedence of facts, suspicions and their end.
- * Every cell of the table in docs/design/failure-detection.md is a test of this class. Not thread safe.
+ * Every cell of the table in docs/internals/failure-detection.md is a test of this class. Not thread safe.
  */
 final class Beliefs {
     /** How a fact came here. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
 /**
- * The table in docs/design/failure-detection.md, cell by cell: what a node believes after it has heard a fact, beside what it believed
+ * The table in docs/internals/failure-detection.md, cell by cell: what a node believes after it has heard a fact, beside what it believed
  * before, and what it does about it.
  */
 class PrecedenceTest {

@@ -146,8 +146,8 @@ public final class Bench {
         StringBuilder usage = new StringBuilder("usage: muster bench CASE [--quick] [OPTIONS]\n\n");
         CASES.forEach(known -> usage.append(row(known.name(), known.sentence())));
         return usage.append(row("all", "each of these in turn; with --quick a look whether all work"))
-                .append(row("report", "puts what was found into docs/benchmark-results.md, with charts"))
-                .append("\nThe options are in docs/benchmarks.md.\n")
+                .append(row("report", "puts what was found into docs/reference/benchmark-results.md, with charts"))
+                .append("\nThe options are in docs/reference/benchmarks.md.\n")
                 .toString();
     }
 

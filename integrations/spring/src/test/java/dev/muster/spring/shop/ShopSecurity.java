@@ -12,7 +12,7 @@ import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** The recipe of docs/spring.md, and two users. */
+/** The recipe of docs/guides/spring.md, and two users. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnProperty("shop.secured")
 class ShopSecurity {
