@@ -5,7 +5,6 @@ import dev.muster.benchmarks.balance.Balance;
 import dev.muster.benchmarks.crdt.Crdt;
 import dev.muster.benchmarks.delivery.Delivery;
 import dev.muster.benchmarks.failover.Failover;
-import dev.muster.benchmarks.growth.Growth;
 import dev.muster.benchmarks.handoff.HandOff;
 import dev.muster.benchmarks.hot.Hot;
 import dev.muster.benchmarks.journal.History;
@@ -54,7 +53,6 @@ public final class Bench {
             new Case("micro", "what single steps take, such as finding a route", Micro::run),
             new Case("startup", "from the start of processes to a cluster in which an entity answers", StartUp::run),
             new Case("crdt", "replicated data beside Pekko Distributed Data", Crdt::run),
-            new Case("growth", "what ten times the elements cost in a replicated value", Growth::run),
             new Case("hot", "one value that all clients add to: a counter beside an entity", Hot::run),
             new Case("store", "events in SQLite, and recovery", Store::run),
             new Case("delivery", "what it costs that money moves once", Delivery::run),
@@ -147,7 +145,7 @@ public final class Bench {
         CASES.forEach(known -> usage.append(row(known.name(), known.sentence())));
         return usage.append(row("all", "each of these in turn; with --quick a look whether all work"))
                 .append(row("report", "puts what was found into docs/reference/benchmark-results.md, with charts"))
-                .append("\nThe options are in docs/reference/benchmarks.md.\n")
+                .append("\nThe options are in docs/internals/benchmark-method.md.\n")
                 .toString();
     }
 

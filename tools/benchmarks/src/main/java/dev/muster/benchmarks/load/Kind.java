@@ -13,9 +13,7 @@ public enum Kind {
     /** Pekko's classic shard region, which is faster. */
     CLASSIC,
     /** Plain actors on the same node and their {@code ActorRef}s: what no sharding can beat. */
-    BARE,
-    /** A mailbox and a future for each entity, and nothing else: what no ask can beat. */
-    FLOOR;
+    BARE;
 
     /** The name in tables and on the command line. */
     public String label() {
@@ -32,14 +30,6 @@ public enum Kind {
         return List.of(MUSTER.label(), TYPED.label(), CLASSIC.label());
     }
 
-    /** The labels of those that have entities of some kind: all but {@link #FLOOR}. */
-    public static List<String> compared() {
-        return Arrays.stream(values())
-                .filter(kind -> kind != FLOOR)
-                .map(Kind::label)
-                .toList();
-    }
-
     /** All labels. */
     public static List<String> all() {
         return Arrays.stream(values()).map(Kind::label).toList();
@@ -52,7 +42,6 @@ public enum Kind {
             case TYPED -> TypedSubject.start(site, receiver);
             case CLASSIC -> ClassicSubject.start(site, receiver);
             case BARE -> BareSubject.start(site, receiver);
-            case FLOOR -> FloorSubject.start(site, receiver);
         };
     }
 }

@@ -58,7 +58,7 @@ public final class Local {
         List<Crew> crews = new ArrayList<>();
         try {
             List<Entrant> entrants =
-                    Entrant.of(options, new Defaults(String.join(",", Kind.compared()), "muster,classic"), Kind.all());
+                    Entrant.of(options, new Defaults(String.join(",", Kind.all()), "muster,classic"), Kind.all());
             List<String> labels = entrants.stream().map(Entrant::label).toList();
             sheet.columns(labels);
             sheet.progress("fork " + (fork + 1) + ": starting " + labels);

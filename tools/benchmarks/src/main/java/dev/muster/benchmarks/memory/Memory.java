@@ -37,7 +37,7 @@ public final class Memory {
     public static void run(Options options, Sheet sheet) throws IOException, InterruptedException {
         Memory memory = new Memory(sheet, options.number("entities", new Defaults("200000", "20000"), 1_000_000));
         List<String> labels =
-                options.words("subjects", new Defaults(String.join(",", Kind.compared()), "muster"), Kind.compared());
+                options.words("subjects", new Defaults(String.join(",", Kind.all()), "muster"), Kind.all());
         sheet.columns(labels);
         Crew.describe(sheet);
         int rounds = options.number("rounds", new Defaults("8", "1"), 1000);
