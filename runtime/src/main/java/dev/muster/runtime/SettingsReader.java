@@ -9,7 +9,7 @@ import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.ledger.RetentionReader;
+import dev.muster.sharding.delivery.RetentionReader;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.threads.BlockingLimits;
 import java.nio.file.Path;

@@ -71,7 +71,7 @@ class ShapeTest {
                         "dev.muster.membership.swim.Swim",
                         "dev.muster.membership.swim.Suspicions",
                         "dev.muster.membership.downing.KeepMajority",
-                        "dev.muster.sharding.passivation.Ranking",
+                        "dev.muster.sharding.entity.Ranking",
                         "dev.muster.crdt.AWSet",
                         "dev.muster.faults.FaultPlan")
                 .doesNotContain("dev.muster.sharding.storage.JournalActor");
@@ -94,13 +94,10 @@ class ShapeTest {
         "sharding, entity",
         "sharding, behavior",
         "sharding, storage",
-        "sharding, passivation",
-        "sharding, asks",
-        "sharding, delivery",
+        "sharding, request",
         "sharding, routing",
         "sharding, transport",
         "sharding, codec",
-        "sharding, hotkeys",
         "crdt, keyspace",
         "crdt, replication",
         "crdt, presence",

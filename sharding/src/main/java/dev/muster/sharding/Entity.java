@@ -4,7 +4,7 @@ import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.Turn;
-import dev.muster.sharding.handoff.Drainable;
+import dev.muster.sharding.threads.Drainable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.passivation.PassivationLimits;
+import dev.muster.sharding.entity.PassivationLimits;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 

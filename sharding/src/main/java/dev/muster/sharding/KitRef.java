@@ -6,7 +6,7 @@ import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.request.EntityName;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;

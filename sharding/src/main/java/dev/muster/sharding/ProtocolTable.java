@@ -2,8 +2,8 @@ package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.forms.Forms;
 import dev.muster.sharding.release.RolloutCheck;
+import dev.muster.sharding.schema.Forms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

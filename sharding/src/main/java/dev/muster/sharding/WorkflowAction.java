@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.workflow.Awaited;
 import java.time.Duration;
 import java.util.function.Consumer;

@@ -6,7 +6,7 @@ import dev.muster.sharding.WorkflowAction.Thrown;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
-import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.workflow.Phase;
 import dev.muster.sharding.workflow.Run;
 import org.jspecify.annotations.Nullable;

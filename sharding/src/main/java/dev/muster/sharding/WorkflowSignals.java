@@ -1,9 +1,9 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.delivery.RequestKey;
-import dev.muster.sharding.ledger.LedgerEntry.Reminder;
-import dev.muster.sharding.ledger.Reminders;
+import dev.muster.sharding.delivery.LedgerEntry.Reminder;
+import dev.muster.sharding.delivery.Reminders;
+import dev.muster.sharding.request.RequestKey;
 import dev.muster.sharding.workflow.Phase;
 import dev.muster.sharding.workflow.Progress;
 import java.nio.charset.StandardCharsets;

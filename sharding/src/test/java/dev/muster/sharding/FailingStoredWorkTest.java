@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.agenda.Agenda;
-import dev.muster.sharding.agenda.AgendaActor;
+import dev.muster.sharding.delivery.Agenda;
+import dev.muster.sharding.delivery.AgendaActor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.request.EntityName;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

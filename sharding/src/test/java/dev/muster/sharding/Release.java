@@ -1,24 +1,24 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeLease;
-import dev.muster.sharding.agenda.AgendaActor;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.References;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.MessageLimit;
 import dev.muster.sharding.codec.Rollout;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.ReplyTo;
-import dev.muster.sharding.delivery.SendKey;
-import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.delivery.AgendaActor;
+import dev.muster.sharding.delivery.LedgerEntry.Incoming;
+import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
+import dev.muster.sharding.delivery.Retention;
 import dev.muster.sharding.entity.Abilities;
 import dev.muster.sharding.entity.Courier;
 import dev.muster.sharding.entity.Hosting;
 import dev.muster.sharding.entity.LocalEntities;
 import dev.muster.sharding.entity.ShardHost;
-import dev.muster.sharding.ledger.LedgerEntry.Incoming;
-import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
-import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.ReplyTo;
+import dev.muster.sharding.request.SendKey;
+import dev.muster.sharding.request.Verdict;
 import dev.muster.sharding.storage.JournalActor;
 import dev.muster.sharding.storage.Rebuilds;
 import java.time.Duration;
@@ -189,7 +189,7 @@ final class Release<E extends Entity<E>> {
         }
 
         @Override
-        public void answer(dev.muster.sharding.delivery.Answer given) {
+        public void answer(dev.muster.sharding.request.Answer given) {
             throw new AssertionError("no request here has a key");
         }
 

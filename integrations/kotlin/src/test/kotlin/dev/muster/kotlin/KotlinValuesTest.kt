@@ -3,7 +3,7 @@ package dev.muster.kotlin
 import dev.muster.crdt.Element
 import dev.muster.sharding.UnserializableMessage
 import dev.muster.sharding.Wire
-import dev.muster.sharding.value.ValueCodec
+import dev.muster.sharding.bridge.ValueCodec
 import java.time.Instant
 import java.util.Optional
 import org.assertj.core.api.Assertions.assertThat

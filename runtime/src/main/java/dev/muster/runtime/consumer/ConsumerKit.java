@@ -6,7 +6,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.forwarding.Letter;
+import dev.muster.sharding.bridge.Letter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

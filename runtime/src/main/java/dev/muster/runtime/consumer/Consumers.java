@@ -10,7 +10,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Sharding;
-import dev.muster.sharding.forwarding.Forwarder;
+import dev.muster.sharding.bridge.Forwarder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -7,7 +7,7 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
-import dev.muster.sharding.value.ValueCodec;
+import dev.muster.sharding.bridge.ValueCodec;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.coordination;
 
 import dev.muster.sharding.Sharding;
-import dev.muster.sharding.value.ValueCodec;
+import dev.muster.sharding.bridge.ValueCodec;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 

@@ -2,7 +2,7 @@ package dev.muster.runtime.element;
 
 import dev.muster.crdt.Element;
 import dev.muster.crdt.element.ElementFactory;
-import dev.muster.sharding.value.ValueCodec;
+import dev.muster.sharding.bridge.ValueCodec;
 import java.util.Objects;
 
 /** Encodes the elements of replicated data in the canonical form of the entity codec. Loaded as a service. */

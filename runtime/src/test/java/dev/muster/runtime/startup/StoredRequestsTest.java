@@ -16,7 +16,7 @@ import dev.muster.runtime.startup.Shop.Visit;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.forwarding.Forwarder;
+import dev.muster.sharding.bridge.Forwarder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.request.EntityName;
 
 /** A reference to an entity, for messages to it that are stored before they are sent. */
 public interface Addressee {

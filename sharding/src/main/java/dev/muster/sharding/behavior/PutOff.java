@@ -1,7 +1,7 @@
 package dev.muster.sharding.behavior;
 
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.Verdict;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

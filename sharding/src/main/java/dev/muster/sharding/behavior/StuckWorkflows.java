@@ -1,7 +1,7 @@
 package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.delivery.EntityName;
+import dev.muster.sharding.request.EntityName;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

@@ -3,7 +3,7 @@ package dev.muster.sharding.behavior;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.ledger.Reminders;
+import dev.muster.sharding.delivery.Reminders;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.Effect;
-import dev.muster.sharding.ledger.LedgerEntry;
+import dev.muster.sharding.delivery.LedgerEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

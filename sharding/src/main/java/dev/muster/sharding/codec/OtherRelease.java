@@ -1,8 +1,8 @@
 package dev.muster.sharding.codec;
 
-import dev.muster.sharding.forms.Comparison;
-import dev.muster.sharding.forms.Forms;
-import dev.muster.sharding.forms.Reading;
+import dev.muster.sharding.schema.Comparison;
+import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.schema.Reading;
 import java.util.Map;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package dev.muster.sharding.codec;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.sharding.forms.Forms;
-import dev.muster.sharding.forms.Reading;
+import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.schema.Reading;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;

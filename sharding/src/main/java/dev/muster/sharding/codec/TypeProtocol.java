@@ -7,7 +7,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.codec.RequestTypes.Declared;
 import dev.muster.sharding.codec.Upcasts.Downcast;
-import dev.muster.sharding.forms.Forms;
+import dev.muster.sharding.schema.Forms;
 import dev.muster.sharding.workflow.Run;
 import java.util.HashSet;
 import java.util.List;

@@ -1,4 +1,8 @@
-/** A request on its way to an entity and its answer on the way back: who waits for it, by which key it runs once, and their fields in frames. */
+/**
+ * Reliable delivery. An entity stores its replies to idempotent requests, its outbox, its inbox and its reminders in the
+ * same write as its state. Each shard stores a schedule of the entities that must be activated to fire a reminder or
+ * resend a message.
+ */
 @NullMarked
 package dev.muster.sharding.delivery;
 

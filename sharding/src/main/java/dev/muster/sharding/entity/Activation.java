@@ -1,13 +1,10 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.agenda.AgendaActor;
 import dev.muster.sharding.behavior.MustWait;
-import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.delivery.AgendaActor;
 import dev.muster.sharding.entity.Lifecycle.State;
-import dev.muster.sharding.passivation.EvictionEntry;
-import dev.muster.sharding.passivation.Passivation;
-import dev.muster.sharding.passivation.Resident;
+import dev.muster.sharding.request.Delivery;
 import dev.muster.sharding.storage.Storage;
 import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;

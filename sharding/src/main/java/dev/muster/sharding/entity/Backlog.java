@@ -2,9 +2,9 @@ package dev.muster.sharding.entity;
 
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.RequestKey;
-import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.Verdict;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

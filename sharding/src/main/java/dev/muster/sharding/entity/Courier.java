@@ -1,9 +1,9 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.delivery.SendKey;
-import dev.muster.sharding.ledger.LedgerEntry.Incoming;
-import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
+import dev.muster.sharding.delivery.LedgerEntry.Incoming;
+import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
+import dev.muster.sharding.request.SendKey;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.ledger.RetryState;
+import dev.muster.sharding.delivery.RetryState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

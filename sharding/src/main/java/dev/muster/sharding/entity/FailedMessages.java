@@ -1,6 +1,6 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.request.SendKey;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -10,7 +10,7 @@ import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.SizeEstimate;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.ledger.Retention;
+import dev.muster.sharding.delivery.Retention;
 import dev.muster.sharding.storage.Rebuilds;
 import dev.muster.sharding.storage.TypeStorage;
 import java.util.function.Supplier;

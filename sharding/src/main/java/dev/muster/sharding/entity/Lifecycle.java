@@ -4,12 +4,11 @@ import static dev.muster.sharding.observation.Step.Result.SUCCESS;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.agenda.Agenda;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.SettledKey;
+import dev.muster.sharding.delivery.Agenda;
 import dev.muster.sharding.observation.TraceContext;
-import dev.muster.sharding.passivation.EvictionEntry;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.SettledKey;
 import dev.muster.sharding.storage.Storage;
 import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;

@@ -2,10 +2,10 @@ package dev.muster.sharding.entity;
 
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Rollout;
-import dev.muster.sharding.delivery.Answer;
-import dev.muster.sharding.delivery.Verdict;
-import dev.muster.sharding.ledger.LedgerEntry;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerEntry;
+import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.Verdict;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package dev.muster.sharding.entity;
 
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.request.Delivery;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.request.Delivery;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;

@@ -7,7 +7,7 @@ import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.storage.Storage;
 import java.util.List;

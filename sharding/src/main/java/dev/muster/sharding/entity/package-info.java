@@ -1,4 +1,10 @@
-/** Entities in memory: their mailboxes, how they start, fail and leave, and the messages and reminders that they owe. Nothing here knows of other nodes. */
+/**
+ * Entities in memory: mailboxes, activation, failure handling, passivation, and the sending of outboxes and firing of
+ * reminders. Nothing here depends on other nodes.
+ *
+ * <p>Passivation ages use counts as in G. Einziger, R. Friedman and B. Manes, "TinyLFU: A Highly Efficient Cache
+ * Admission Policy", ACM Transactions on Storage 13(4), 2017.
+ */
 @NullMarked
 package dev.muster.sharding.entity;
 

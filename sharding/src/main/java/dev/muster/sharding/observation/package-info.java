@@ -1,4 +1,10 @@
-/** What entities do, for whoever watches: times and sizes, spans of traces (W3C Trace Context), and the context of log lines. */
+/**
+ * Instrumentation of entities: timings and sizes, trace spans (W3C Trace Context), the logging MDC, and hot-key
+ * detection.
+ *
+ * <p>Hot keys are found with the Space-Saving sketch of Metwally, Agrawal and El Abbadi, "Efficient Computation of
+ * Frequent and Top-k Elements in Data Streams" (ICDT 2005), under exponential decay.
+ */
 @NullMarked
 package dev.muster.sharding.observation;
 

@@ -1,9 +1,9 @@
 package dev.muster.sharding.release;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.forms.Comparison;
-import dev.muster.sharding.forms.Finding;
-import dev.muster.sharding.forms.Forms;
+import dev.muster.sharding.schema.Comparison;
+import dev.muster.sharding.schema.Finding;
+import dev.muster.sharding.schema.Forms;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;

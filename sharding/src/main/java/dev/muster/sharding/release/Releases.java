@@ -5,7 +5,7 @@ import dev.muster.sharding.codec.OtherRelease;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.forms.Forms;
+import dev.muster.sharding.schema.Forms;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.release;
 
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.forms.Comparison;
-import dev.muster.sharding.forms.Finding;
-import dev.muster.sharding.forms.Forms;
+import dev.muster.sharding.schema.Comparison;
+import dev.muster.sharding.schema.Finding;
+import dev.muster.sharding.schema.Forms;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;

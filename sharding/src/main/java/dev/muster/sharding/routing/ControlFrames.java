@@ -3,7 +3,7 @@ package dev.muster.sharding.routing;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.delivery.WireFields;
+import dev.muster.sharding.request.WireFields;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;

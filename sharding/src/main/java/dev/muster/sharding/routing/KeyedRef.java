@@ -3,9 +3,9 @@ package dev.muster.sharding.routing;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.asks.Attempts;
-import dev.muster.sharding.delivery.RequestKey;
 import dev.muster.sharding.observation.Activity;
+import dev.muster.sharding.request.Attempts;
+import dev.muster.sharding.request.RequestKey;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 

@@ -1,7 +1,7 @@
 package dev.muster.sharding.routing;
 
-import dev.muster.sharding.agenda.AgendaActor;
-import dev.muster.sharding.agenda.AgendaActor.Enter;
+import dev.muster.sharding.delivery.AgendaActor;
+import dev.muster.sharding.delivery.AgendaActor.Enter;
 import dev.muster.sharding.entity.ShardHost;
 import java.time.Duration;
 import java.util.List;

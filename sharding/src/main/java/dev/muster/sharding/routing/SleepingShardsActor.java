@@ -1,6 +1,6 @@
 package dev.muster.sharding.routing;
 
-import dev.muster.sharding.agenda.AgendaActor;
+import dev.muster.sharding.delivery.AgendaActor;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;

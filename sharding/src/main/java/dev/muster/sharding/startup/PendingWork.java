@@ -1,11 +1,11 @@
 package dev.muster.sharding.startup;
 
-import dev.muster.sharding.delivery.SendKey;
-import dev.muster.sharding.ledger.LedgerEntry;
-import dev.muster.sharding.ledger.LedgerEntry.Incoming;
-import dev.muster.sharding.ledger.LedgerEntry.Outgoing;
-import dev.muster.sharding.ledger.LedgerEntry.Reminder;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerEntry;
+import dev.muster.sharding.delivery.LedgerEntry.Incoming;
+import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
+import dev.muster.sharding.delivery.LedgerEntry.Reminder;
+import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.request.SendKey;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.muster.sharding.startup;
 
-import dev.muster.sharding.agenda.Agenda;
-import dev.muster.sharding.agenda.AgendaActor;
-import dev.muster.sharding.agenda.AgendaEntries;
+import dev.muster.sharding.delivery.Agenda;
+import dev.muster.sharding.delivery.AgendaActor;
+import dev.muster.sharding.delivery.AgendaEntries;
+import dev.muster.sharding.delivery.LedgerPart;
 import dev.muster.sharding.entity.RememberedEntities;
 import dev.muster.sharding.entity.RememberedEntitiesActor;
-import dev.muster.sharding.forms.Forms;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.schema.Forms;
 import dev.muster.sharding.storage.LedgerReader;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;

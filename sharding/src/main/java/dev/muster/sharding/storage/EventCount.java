@@ -1,9 +1,9 @@
 package dev.muster.sharding.storage;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.ledger.LedgerEntry;
-import dev.muster.sharding.ledger.LedgerEntry.Unneeded;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerEntry;
+import dev.muster.sharding.delivery.LedgerEntry.Unneeded;
+import dev.muster.sharding.delivery.LedgerPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -5,7 +5,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.codec.StateForm;
 import dev.muster.sharding.codec.StateForm.Use;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import dev.muster.sharding.storage.RecoveryPlan.Found;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

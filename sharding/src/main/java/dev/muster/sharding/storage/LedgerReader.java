@@ -1,6 +1,6 @@
 package dev.muster.sharding.storage;
 
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.storage;
 
 import dev.muster.sharding.codec.StateForm.Use;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;

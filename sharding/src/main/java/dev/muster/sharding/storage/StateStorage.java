@@ -3,7 +3,7 @@ package dev.muster.sharding.storage;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.KeptComponents;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

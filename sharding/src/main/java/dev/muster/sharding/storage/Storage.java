@@ -4,7 +4,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import dev.muster.sharding.threads.RunningEntity;
 import java.util.List;
 import java.util.function.Supplier;

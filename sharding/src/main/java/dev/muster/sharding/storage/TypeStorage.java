@@ -5,7 +5,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Rollout;
 import dev.muster.sharding.codec.StateForm.Use;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerPart;
 import dev.muster.sharding.storage.RecoveryPlan.Found;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;

@@ -1,4 +1,7 @@
-/** The threads that run user code: the entity pool, the detection of blocked handlers, and the executors for blocking calls. */
+/**
+ * The threads that run user code: the entity pool, detection of blocked handlers, executors for blocking calls, and
+ * draining of background work before a shard moves.
+ */
 @NullMarked
 package dev.muster.sharding.threads;
 

@@ -1,9 +1,9 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.delivery.Answer;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.DeliveryKey;
+import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.DeliveryKey;
 
 /** Takes what other nodes send through streams. Called by the receiving end of the stream, one message at a time; must not block. */
 public interface Incoming {

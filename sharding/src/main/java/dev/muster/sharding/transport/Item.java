@@ -2,8 +2,8 @@ package dev.muster.sharding.transport;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.Answer;
-import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.Delivery;
 
 /** One message of a stream. */
 public sealed interface Item {

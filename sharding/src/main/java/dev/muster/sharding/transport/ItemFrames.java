@@ -8,14 +8,14 @@ import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.Protocols;
 import dev.muster.sharding.codec.WireCodec;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.DeliveryKey;
-import dev.muster.sharding.delivery.ReplyTo;
-import dev.muster.sharding.delivery.RequestKey;
-import dev.muster.sharding.delivery.SendKey;
-import dev.muster.sharding.delivery.SettledKey;
-import dev.muster.sharding.delivery.WireFields;
 import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.DeliveryKey;
+import dev.muster.sharding.request.ReplyTo;
+import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.SendKey;
+import dev.muster.sharding.request.SettledKey;
+import dev.muster.sharding.request.WireFields;
 import org.jspecify.annotations.Nullable;
 
 /**

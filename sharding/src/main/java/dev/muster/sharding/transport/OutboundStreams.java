@@ -1,7 +1,7 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.request.Delivery;
 import java.util.List;
 import java.util.stream.IntStream;
 

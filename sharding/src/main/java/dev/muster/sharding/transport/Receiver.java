@@ -4,10 +4,10 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.MessageLimit;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.DeliveryKey;
-import dev.muster.sharding.delivery.RequestKey;
-import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.DeliveryKey;
+import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /** The node at the end of a stream: which messages it takes, whether in pieces, and what becomes of the others. Thread safe. */

@@ -1,8 +1,8 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.Told;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.Told;
 
 /** Stands for whoever on another node tells something through a stream; what goes back takes the same way. Thread safe. */
 record RemoteTell(Network network, NodeId from, int stream) implements Told {

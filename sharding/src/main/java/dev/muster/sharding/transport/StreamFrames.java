@@ -3,7 +3,7 @@ package dev.muster.sharding.transport;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import dev.muster.sharding.delivery.WireFields;
+import dev.muster.sharding.request.WireFields;
 
 /** What the two ends of a stream send each other, as frames. */
 public final class StreamFrames {

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.RequestKey;
-import dev.muster.sharding.delivery.Told;
-import dev.muster.sharding.delivery.Verdict;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.Told;
+import dev.muster.sharding.request.Verdict;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.muster.sharding.entity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.delivery.EntityName;
-import dev.muster.sharding.delivery.SendKey;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.request.SendKey;
 import org.junit.jupiter.api.Test;
 
 class FailedMessagesTest {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.ReplyTo;
-import dev.muster.sharding.delivery.Verdict;
 import dev.muster.sharding.entity.RunningTimers.Fired;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.ReplyTo;
+import dev.muster.sharding.request.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +89,7 @@ class StashTest {
         public void reply(Class<?> request, @Nullable Object value) {}
 
         @Override
-        public void answer(dev.muster.sharding.delivery.Answer answer) {}
+        public void answer(dev.muster.sharding.request.Answer answer) {}
 
         @Override
         public void fail(Verdict verdict, String text) {}

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.delivery.Delivery;
+import dev.muster.sharding.request.Delivery;
 import dev.muster.sharding.transport.Batch;
 import dev.muster.sharding.transport.Item;
 import dev.muster.sharding.transport.ItemFrames;

@@ -2,8 +2,8 @@ package dev.muster.sharding.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.ledger.LedgerEntry;
-import dev.muster.sharding.ledger.LedgerPart;
+import dev.muster.sharding.delivery.LedgerEntry;
+import dev.muster.sharding.delivery.LedgerPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.Delivery;
-import dev.muster.sharding.delivery.ReplyTo;
+import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.ReplyTo;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

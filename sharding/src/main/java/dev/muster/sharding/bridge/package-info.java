@@ -1,0 +1,8 @@
+/**
+ * Entry points for Muster's other modules: deduplicated messages from senders that are not entities, inspection of
+ * stored state as JSON, and encoding of values outside an entity's protocol.
+ */
+@NullMarked
+package dev.muster.sharding.bridge;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-package dev.muster.sharding.delivery;
-
-/** By what an entity knows a request that is not to run twice. */
-public sealed interface DeliveryKey permits RequestKey, SendKey, SettledKey {}

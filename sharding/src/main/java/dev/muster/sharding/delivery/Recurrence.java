@@ -1,0 +1,164 @@
+package dev.muster.sharding.delivery;
+
+import dev.muster.membership.wire.Unicode;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneOffsetTransition;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schedule of a repeating reminder: a cron expression in a time zone. Immutable.
+ *
+ * <p>Clock changes are handled as in cron(8). A job at a fixed time fires at the end of a gap that contains its time,
+ * and only in the first pass through a repeated interval. A wildcard job fires whenever the local clock matches.
+ *
+ * <p>The stored form, such as {@code Europe/Berlin 0 6 * * 1-5}, is shared with earlier releases, so it uses only syntax
+ * that they parse. They differ from crontab(5) in one rule: when a day field is a star with a step or a list, they fire
+ * if either day field matches. Their reminders keep that meaning. A schedule that needs the rule of crontab(5) instead
+ * is marked by a second space after the zone, which earlier releases ignore and preserve.
+ */
+public final class Recurrence {
+    /** The rarest date, February 29 on a given weekday, can be 40 years away. */
+    private static final int SEARCHED_YEARS = 50;
+
+    private static final int MAX_QUOTED_LENGTH = 200;
+
+    private final ZoneId zone;
+    private final List<CronExpression> alternatives;
+
+    private Recurrence(ZoneId zone, List<CronExpression> alternatives) {
+        this.zone = zone;
+        this.alternatives = alternatives;
+    }
+
+    /**
+     * Parses a user's cron expression.
+     *
+     * @throws IllegalArgumentException if it is malformed, or matches no time after {@code from}
+     */
+    public static Recurrence of(String cron, ZoneId zone, Instant from) {
+        Recurrence recurrence = new Recurrence(zone, parseCron(cron));
+        if (recurrence.next(from) == null) {
+            // Earlier releases accepted an impossible date if a stepped day of week could match instead.
+            recurrence = recurrence.withLegacyDayRule();
+            if (recurrence.next(from) == null) {
+                throw recurrence.neverMatches(cron);
+            }
+        }
+        return recurrence;
+    }
+
+    /**
+     * Parses the {@linkplain #text stored form} of this release or an earlier one.
+     *
+     * @throws IllegalArgumentException if the text does not have that form
+     */
+    public static Recurrence parse(String text) {
+        int space = text.indexOf(' ');
+        ZoneId zone;
+        try {
+            zone = ZoneId.of(text.substring(0, Math.max(0, space)));
+        } catch (DateTimeException malformed) {
+            throw new IllegalArgumentException(quote(text) + " must begin with a time zone", malformed);
+        }
+        String cron = text.substring(space + 1);
+        Recurrence recurrence = new Recurrence(zone, parseCron(cron));
+        return cron.startsWith(" ") ? recurrence : recurrence.withLegacyDayRule();
+    }
+
+    private static List<CronExpression> parseCron(String cron) {
+        try {
+            return CronExpression.parseAll(cron);
+        } catch (IllegalArgumentException malformed) {
+            throw new IllegalArgumentException(
+                    quote(cron) + " must be a cron expression with minute, hour, day of month, month and day of week,"
+                            + " as in [0 6 * * MON-FRI]: " + malformed.getMessage(),
+                    malformed);
+        }
+    }
+
+    private Recurrence withLegacyDayRule() {
+        return new Recurrence(
+                zone,
+                alternatives.stream().map(CronExpression::withLegacyDayRule).toList());
+    }
+
+    /**
+     * Returns the first occurrence strictly after a time.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    public Instant after(Instant time) {
+        Instant next = next(time);
+        if (next == null) {
+            throw neverMatches(cronText());
+        }
+        return next;
+    }
+
+    private @Nullable Instant next(Instant after) {
+        int lastYear = after.atZone(zone).getYear() + SEARCHED_YEARS;
+        Instant first = null;
+        for (CronExpression cron : alternatives) {
+            Instant next =
+                    cron.isAtFixedTime() ? nextFixed(cron, after, lastYear) : nextWildcard(cron, after, lastYear);
+            if (next != null && (first == null || next.isBefore(first))) {
+                first = next;
+            }
+        }
+        return first;
+    }
+
+    /** Maps each matching local time to exactly one instant. */
+    private @Nullable Instant nextFixed(CronExpression cron, Instant after, int lastYear) {
+        LocalDateTime local = cron.next(LocalDateTime.ofInstant(after, zone), lastYear);
+        while (local != null) {
+            ZoneOffsetTransition change = zone.getRules().getTransition(local);
+            Instant time = change != null && change.isGap()
+                    ? change.getInstant()
+                    : local.atZone(zone).withEarlierOffsetAtOverlap().toInstant();
+            if (time.isAfter(after)) {
+                return time;
+            }
+            local = cron.next(local, lastYear);
+        }
+        return null;
+    }
+
+    /** Searches each period with a constant offset in turn. */
+    private @Nullable Instant nextWildcard(CronExpression cron, Instant after, int lastYear) {
+        ZoneOffset offset = zone.getRules().getOffset(after);
+        ZoneOffsetTransition change = zone.getRules().nextTransition(after);
+        LocalDateTime local = cron.next(LocalDateTime.ofInstant(after, offset), lastYear);
+        while (local != null && change != null && !local.isBefore(change.getDateTimeBefore())) {
+            offset = change.getOffsetAfter();
+            local = cron.next(change.getDateTimeAfter().minusNanos(1), lastYear);
+            change = zone.getRules().nextTransition(change.getInstant());
+        }
+        return local == null ? null : local.toInstant(offset);
+    }
+
+    /** Returns the stored form, which is one line. */
+    public String text() {
+        boolean needsMark = !alternatives.equals(withLegacyDayRule().alternatives);
+        return zone.getId() + (needsMark ? "  " : " ") + cronText();
+    }
+
+    private String cronText() {
+        return alternatives.stream().map(CronExpression::text).collect(Collectors.joining(" || "));
+    }
+
+    private IllegalArgumentException neverMatches(String cron) {
+        return new IllegalArgumentException("the cron expression " + quote(cron) + " never matches a time in ["
+                + zone.getId() + "]; check that its day exists in its month");
+    }
+
+    private static String quote(String text) {
+        return "[" + Unicode.abbreviate(text, MAX_QUOTED_LENGTH) + "]";
+    }
+}

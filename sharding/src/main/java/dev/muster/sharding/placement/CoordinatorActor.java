@@ -1,0 +1,293 @@
+package dev.muster.sharding.placement;
+
+import static scala.jdk.javaapi.CollectionConverters.asJava;
+import static scala.jdk.javaapi.CollectionConverters.asScala;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.pekko.actor.ActorIdentity;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Identify;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
+import org.apache.pekko.cluster.sharding.DDataShardCoordinator;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$DomainEvent;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GetShardHome;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Register;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomeAllocated;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomeDeallocated;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomes;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardRegionTerminated;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
+import org.apache.pekko.cluster.sharding.ShardRegion;
+import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesProvider;
+import org.apache.pekko.event.MarkerLoggingAdapter;
+import org.apache.pekko.japi.pf.ReceiveBuilder;
+import scala.Function1;
+import scala.Option;
+import scala.PartialFunction;
+import scala.Product;
+import scala.collection.immutable.IndexedSeq;
+import scala.collection.immutable.Seq;
+import scala.jdk.javaapi.DurationConverters;
+import scala.runtime.BoxedUnit;
+
+/**
+ * The coordinator of one entity type. It is Pekko's, with the same table and the same messages, so either can follow the other. It differs in pace:
+ *
+ * <ul>
+ *   <li>The write that places one shard places all others that are wanted by then.
+ *   <li>That a shard has stopped is written only together with its new home. A coordinator that follows before that starts it at the old one.
+ *   <li>The shards of a leaving node go as its {@link Departure} says, and those of a lost one are placed without being asked for.
+ *   <li>It looks for the regions of members, instead of waiting for their next attempt to register.
+ * </ul>
+ *
+ * <p>As with Pekko's, nobody hears of a shard's home before the write of it has succeeded. Questions are answered from {@link #state()} during a write,
+ * so that never holds what is still being written.
+ */
+final class CoordinatorActor extends DDataShardCoordinator {
+    private static final Duration REPEAT = Duration.ofMillis(100);
+
+    private final ConsistentHashAllocation allocation;
+    private final ActorRef nobody =
+            ((ExtendedActorSystem) context().system()).provider().ignoreRef();
+    /** Shards without a home that are to get one. */
+    private final Set<String> wanted = new HashSet<>();
+
+    private final Map<ActorRef, Departure> departures = new HashMap<>();
+    /** The homes that the write under way has beside the one that Pekko knows of. */
+    private Map<String, ActorRef> batch = Map.of();
+
+    private enum NextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        INSTANCE
+    }
+
+    /** A region that has ended, and the shards that it had. */
+    private record Lost(ActorRef region, List<String> shards) implements NoSerializationVerificationNeeded {}
+
+    CoordinatorActor(
+            String typeName,
+            ClusterShardingSettings settings,
+            ConsistentHashAllocation allocation,
+            ActorRef replicator,
+            int majorityMinCap) {
+        super(
+                typeName,
+                settings,
+                allocation,
+                replicator,
+                majorityMinCap,
+                settings.rememberEntities()
+                        ? Option.apply(new EventSourcedRememberEntitiesProvider(typeName, settings))
+                        : Option.empty());
+        this.allocation = allocation;
+    }
+
+    /** All that is logged here is Pekko's, and stays under the name of its class. */
+    @Override
+    public MarkerLoggingAdapter log() {
+        ExtendedActorSystem system = (ExtendedActorSystem) context().system();
+        return new MarkerLoggingAdapter(
+                system.eventStream(), super.log().logSource(), DDataShardCoordinator.class, system.logFilter());
+    }
+
+    /** Pekko would wait half a second, in case it hears that a region has ended. Whoever is sent to such a region finds out, and asks again. */
+    @Override
+    public void watchStateActors() {
+        super.watchStateActors();
+        self().tell(ShardCoordinator$Internal$StateInitialized$.MODULE$, self());
+    }
+
+    @Override
+    public void activate() {
+        super.activate();
+        cluster().subscribe(self(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberUp.class);
+    }
+
+    @Override
+    public PartialFunction<Object, BoxedUnit> active() {
+        return ReceiveBuilder.create()
+                .match(Product.class, this::isRebalanceDuringDeparture, tick -> {})
+                .match(ClusterEvent.MemberUp.class, up -> lookForRegion(up.member()))
+                .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::register))
+                .matchEquals(NextGroup.INSTANCE, next -> moveNextGroups())
+                .match(Lost.class, this::endHandOffs)
+                .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
+                .match(ShardRegion.StartEntityAck.class, started -> {})
+                .build()
+                .onMessage()
+                .orElse(super.active());
+    }
+
+    /** A node that leaves is still up, and would seem to be short of shards. The class of Pekko's tick is private. */
+    private boolean isRebalanceDuringDeparture(Product message) {
+        return gracefulShutdownInProgress().nonEmpty()
+                && message.productPrefix().equals("RebalanceTick");
+    }
+
+    private void lookForRegion(Member member) {
+        if (member.dataCenter().equals(cluster().selfDataCenter())) {
+            String region = self().path()
+                    .parent() // the singleton
+                    .parent() // its manager
+                    .parent() // Pekko's guardian
+                    .child(URLEncoder.encode(typeName(), StandardCharsets.UTF_8))
+                    .toStringWithAddress(member.address());
+            context().actorSelection(region).tell(new Identify(typeName()), self());
+        }
+    }
+
+    private void register(ActorRef region) {
+        if (!aliveRegions().contains(region)) {
+            self().tell(new ShardCoordinator$Internal$Register(region), region);
+        }
+    }
+
+    @Override
+    public boolean handleGetShardHome(String shard) {
+        boolean isHandled = super.handleGetShardHome(shard);
+        if (!isHandled) {
+            wanted.add(shard);
+        }
+        return isHandled;
+    }
+
+    @Override
+    public <E extends ShardCoordinator$Internal$DomainEvent> void update(E event, Function1<E, BoxedUnit> apply) {
+        if (event instanceof ShardCoordinator$Internal$ShardHomeDeallocated stopped) {
+            wanted.add(stopped.shard());
+            apply.apply(event);
+            self().tell(NextGroup.INSTANCE, self());
+        } else if (event instanceof ShardCoordinator$Internal$ShardHomeAllocated first) {
+            batch = batchWith(first);
+            write(event, apply, () -> placed(first));
+        } else if (event instanceof ShardCoordinator$Internal$ShardRegionTerminated ended) {
+            Lost lost = new Lost(ended.region(), shardsOf(ended.region()));
+            write(event, apply, () -> place(lost));
+        } else {
+            super.update(event, apply);
+        }
+    }
+
+    private <E extends ShardCoordinator$Internal$DomainEvent> void write(
+            E event, Function1<E, BoxedUnit> apply, Runnable afterwards) {
+        super.update(event, written -> {
+            apply.apply(written);
+            afterwards.run();
+            return BoxedUnit.UNIT;
+        });
+    }
+
+    /** Where entities are remembered, Pekko stores each shard when it is first placed; only those that it has stored can join a batch. */
+    private Map<String, ActorRef> batchWith(ShardCoordinator$Internal$ShardHomeAllocated first) {
+        ShardCoordinator$Internal$State table = state().updated(first);
+        Map<ActorRef, IndexedSeq<String>> staying = staying(table);
+        Set<String> shards = new HashSet<>(asJava(table.unallocatedShards()));
+        if (!table.rememberEntities()) {
+            shards.addAll(wanted);
+            shards.addAll(allocation.neededSoon(staying));
+        }
+        shards.removeIf(
+                shard -> table.shards().contains(shard) || rebalanceInProgress().contains(shard));
+        return allocation.allocateShards(shards, staying);
+    }
+
+    /** The regions that may be given shards, with those that they have. */
+    private Map<ActorRef, IndexedSeq<String>> staying(ShardCoordinator$Internal$State table) {
+        Map<ActorRef, IndexedSeq<String>> regions = new HashMap<>(asJava(table.regions()));
+        regions.keySet().removeAll(asJava(gracefulShutdownInProgress()));
+        regions.keySet().removeAll(asJava(regionTerminationInProgress()));
+        return regions;
+    }
+
+    /** Pekko writes its table with the event applied, and again after each time-out. */
+    @Override
+    public void sendCoordinatorStateUpdate(ShardCoordinator$Internal$DomainEvent event) {
+        ShardCoordinator$Internal$State written = state();
+        applyBatch();
+        super.sendCoordinatorStateUpdate(event);
+        state_$eq(written);
+    }
+
+    private void applyBatch() {
+        batch.forEach((shard, region) ->
+                state_$eq(state().updated(new ShardCoordinator$Internal$ShardHomeAllocated(shard, region))));
+    }
+
+    /** The write has succeeded. Each shard's owner actor is started, as its entities may have something due that nobody asks for. */
+    private void placed(ShardCoordinator$Internal$ShardHomeAllocated first) {
+        applyBatch();
+        Map<String, ActorRef> homes = new HashMap<>(batch);
+        homes.put(first.shard(), first.region());
+        batch = Map.of();
+        announce(homes);
+        homes.forEach((shard, region) -> {
+            if (wanted.remove(shard) || state().rememberEntities()) {
+                region.tell(new ShardRegion.StartEntity(shard), self());
+            }
+        });
+    }
+
+    /** A region starts the shards that it hears to be its own. One that misses this asks when it needs to know. */
+    private void announce(Map<String, ActorRef> homes) {
+        Map<ActorRef, List<String>> byRegion = new HashMap<>();
+        homes.forEach((shard, region) ->
+                byRegion.computeIfAbsent(region, any -> new ArrayList<>()).add(shard));
+        Map<ActorRef, Seq<String>> table = new HashMap<>();
+        byRegion.forEach((region, shards) -> table.put(region, asScala(shards).toList()));
+        Object news = new ShardCoordinator$Internal$ShardHomes(scala.collection.immutable.Map.from(asScala(table)));
+        asJava(state().regions()).keySet().forEach(region -> region.tell(news, self()));
+    }
+
+    private void place(Lost lost) {
+        wanted.addAll(lost.shards());
+        lost.shards().forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), nobody));
+        endHandOffs(lost);
+    }
+
+    /** A hand-off that has just begun takes the end of its shard's region for an acknowledgement, and would wait a minute to hear more of that. */
+    private void endHandOffs(Lost lost) {
+        if (lost.shards().stream().anyMatch(rebalanceInProgress()::contains)) {
+            Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(lost.region());
+            asJava(rebalanceWorkers()).forEach(worker -> worker.tell(ended, self()));
+            timers().startSingleTimer(lost, lost, DurationConverters.toScala(REPEAT));
+        }
+    }
+
+    /** When nobody stays, nobody is served better by a slow pace. */
+    @Override
+    public void shutdownShards(ActorRef region, scala.collection.immutable.Set<String> shards) {
+        if (staying(state()).isEmpty()) {
+            super.shutdownShards(region, shards);
+            return;
+        }
+        departures.put(region, new Departure(shards.size(), System.nanoTime()));
+        timers().startSingleTimer(region, NextGroup.INSTANCE, DurationConverters.toScala(Departure.PATIENCE));
+        moveNextGroups();
+    }
+
+    private void moveNextGroups() {
+        departures.keySet().retainAll(asJava(gracefulShutdownInProgress()));
+        departures.forEach((region, departure) -> {
+            List<String> group = departure.next(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
+            super.shutdownShards(region, asScala(group).toSet());
+        });
+    }
+
+    private List<String> shardsOf(ActorRef region) {
+        return asJava(state().regions().apply(region));
+    }
+}

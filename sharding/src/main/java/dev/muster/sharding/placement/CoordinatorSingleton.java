@@ -1,0 +1,108 @@
+package dev.muster.sharding.placement;
+
+import java.lang.reflect.Method;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.apache.pekko.Version;
+import org.apache.pekko.actor.ActorCell;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Deploy;
+import org.apache.pekko.actor.Identify;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.RepointableActorRef;
+import org.apache.pekko.cluster.sharding.ClusterSharding;
+import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Terminate$;
+import org.apache.pekko.cluster.singleton.ClusterSingletonManager;
+import org.apache.pekko.cluster.singleton.ClusterSingletonManagerSettings;
+import org.apache.pekko.pattern.BackoffOpts;
+import org.apache.pekko.pattern.BackoffSupervisor;
+import org.apache.pekko.pattern.Patterns;
+import scala.jdk.javaapi.DurationConverters;
+
+/**
+ * Puts a {@link CoordinatorActor} where regions look for their coordinator. Pekko has no setting for that, but its guardian makes no singleton for an
+ * entity type that has one already.
+ */
+public final class CoordinatorSingleton {
+    /** The releases whose coordinator ours is written for. */
+    private static final String PEKKO = "1.7.";
+
+    private static final int MOST_BACKOFFS = 5;
+    private static final double JITTER = 0.2;
+
+    private CoordinatorSingleton() {}
+
+    /**
+     * Starts the singleton of an entity type, then its region, and returns that. Pekko's own coordinator serves with another release of Pekko, and where
+     * the application has given Pekko's sharding a role or another store.
+     */
+    public static ActorRef startBefore(
+            Supplier<ActorRef> region,
+            ActorSystem system,
+            String typeName,
+            ClusterShardingSettings settings,
+            ConsistentHashAllocation allocation) {
+        if (!Version.current().startsWith(PEKKO)
+                || settings.role().isDefined()
+                || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
+            return region.get();
+        }
+        ActorCell guardian = guardian(system);
+        CompletableFuture<ActorRef> replicator = new CompletableFuture<>();
+        int majorityMinCap =
+                system.settings().config().getInt("pekko.cluster.sharding.distributed-data.majority-min-cap");
+        Props coordinator = Props.create(
+                CoordinatorActor.class,
+                () -> new CoordinatorActor(typeName, settings, allocation, replicator.join(), majorityMinCap));
+        guardian.attachChild(
+                singleton(coordinator, settings).withDispatcher(guardian.props().dispatcher()),
+                URLEncoder.encode(typeName, StandardCharsets.UTF_8) + "Coordinator",
+                true);
+        try {
+            return region.get();
+        } finally {
+            replicator.complete(guardian.getSingleChild("replicator")); // comes with the first region
+        }
+    }
+
+    private static Props singleton(Props coordinator, ClusterShardingSettings settings) {
+        Object terminate = ShardCoordinator$Internal$Terminate$.MODULE$;
+        Duration backoff = DurationConverters.toJava(settings.tuningParameters().coordinatorFailureBackoff());
+        Props supervised = BackoffSupervisor.props(BackoffOpts.onStop(
+                        coordinator.withDeploy(Deploy.local()),
+                        "coordinator",
+                        backoff,
+                        backoff.multipliedBy(MOST_BACKOFFS),
+                        JITTER)
+                .withFinalStopMessage(terminate::equals));
+        ClusterSingletonManagerSettings singleton =
+                settings.coordinatorSingletonSettings().withSingletonName("singleton");
+        return ClusterSingletonManager.props(
+                supervised.withDeploy(Deploy.local()),
+                terminate,
+                settings.coordinatorSingletonOverrideRole() ? singleton.withRole(settings.role()) : singleton);
+    }
+
+    /** Pekko starts it on first use; it can have children once it answers. */
+    private static ActorCell guardian(ActorSystem system) {
+        try {
+            Method lazy = ClusterSharding.class.getDeclaredMethod("guardian");
+            lazy.setAccessible(true);
+            RepointableActorRef guardian = (RepointableActorRef) lazy.invoke(ClusterSharding.get(system));
+            Duration patience = DurationConverters.toJava(
+                    system.settings().CreationTimeout().duration());
+            Patterns.ask(guardian, new Identify(0), patience)
+                    .toCompletableFuture()
+                    .join();
+            // Unlike underlying(), this is set before the first message is handled.
+            return (ActorCell) guardian.lookup();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot reach the guardian of Pekko " + Version.current(), e);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package dev.muster.sharding.request;
+
+import dev.muster.membership.wire.Unicode;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Which entity.
+ *
+ * @param type the name of its type
+ */
+public record EntityName(String type, String id) implements Comparable<EntityName> {
+    private static final int LONGEST_ID_BYTES = 1024;
+
+    @Override
+    public int compareTo(EntityName other) {
+        int byType = type.compareTo(other.type);
+        return byType == 0 ? id.compareTo(other.id) : byType;
+    }
+
+    /** For people. */
+    @Override
+    public String toString() {
+        return type + " [" + id + "]";
+    }
+
+    /** Returns the id if an entity can have it, and throws {@link IllegalArgumentException} otherwise. */
+    @SuppressWarnings("ConstantValue") // callers may not have a null checker
+    public static String requireValidId(String id) {
+        if (id == null || id.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "an entity id must have at least one character, was " + (id == null ? "null" : "empty"));
+        }
+        if (id.length() > LONGEST_ID_BYTES) {
+            throw tooLong(id.length());
+        }
+        int bytes = Unicode.requireWellFormed("an entity id", id).getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > LONGEST_ID_BYTES) {
+            throw tooLong(bytes);
+        }
+        return id;
+    }
+
+    private static IllegalArgumentException tooLong(int bytes) {
+        return new IllegalArgumentException(
+                "an entity id must have at most " + LONGEST_ID_BYTES + " bytes, had " + bytes + " or more");
+    }
+}

@@ -1,0 +1,29 @@
+package dev.muster.sharding.request;
+
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** The asks since the last sweep, strung together: each knows the one before. Lock-free and thread safe. */
+final class RecentAsks {
+    private final AtomicReference<@Nullable PendingAsk<?>> latest = new AtomicReference<>();
+
+    /** Written by many threads without synchronization: it only says when to sweep early, and may be a little wrong. */
+    private int size;
+
+    /** Adds one that no other thread can see yet; returns about how many there are. */
+    int add(PendingAsk<?> ask) {
+        PendingAsk<?> before;
+        do {
+            before = latest.get();
+            ask.follow(before);
+        } while (!latest.compareAndSet(before, ask));
+        size = before == null ? 1 : size + 1;
+        return size;
+    }
+
+    /** Takes all; {@link PendingAsk#unfollow} leads from the one that is returned to the others. */
+    @Nullable
+    PendingAsk<?> takeAll() {
+        return latest.getAndSet(null);
+    }
+}

@@ -1,0 +1,211 @@
+package dev.muster.sharding.delivery;
+
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.workflow.Awaited;
+import dev.muster.sharding.workflow.Phase;
+import dev.muster.sharding.workflow.Progress;
+import dev.muster.sharding.workflow.Saga;
+import dev.muster.sharding.workflow.StepRule;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Transfers by the real {@link Saga}, which is made anew of what is stored for each input. Each entity has an account and runs some transfers. Accounts
+ * refuse what they do not have, and everything while they are frozen; deadlines pass; people undo, retry and skip.
+ */
+final class Bank implements Business {
+    private static final long FIRST = 100;
+    private static final String WITHDRAW = "withdraw";
+
+    /** What is done wrong on purpose. */
+    enum Fault {
+        NONE,
+        /** A step is skipped though its answer is under way. */
+        SKIPS_UNDER_WAY,
+        /** A step is given up before it is clear what has become of it. */
+        UNDOES_UNSETTLED,
+        /** An undo that is refused is not tried again. */
+        GIVES_UP_UNDO,
+        /** A refusal is taken for a reply. */
+        IGNORES_REFUSAL,
+        /** The next attempt is stored after its message, not with it. */
+        STORES_LATE
+    }
+
+    private final Fault fault;
+    private final long[] balances = new long[Correspondence.ENTITIES];
+    private final boolean[] isFrozen = new boolean[Correspondence.ENTITIES];
+    private final List<Transfer> transfers = new ArrayList<>();
+
+    private record Leg(int account, long cents) {}
+
+    private record Book(Transfer transfer, int turn, long cents) {}
+
+    Bank(Fault fault) {
+        this.fault = fault;
+        Arrays.fill(balances, FIRST);
+    }
+
+    @Override
+    public List<Letter> act(int entity, Random random) {
+        List<Transfer> open = open(entity);
+        if (random.nextInt(8) == 0) {
+            isFrozen[entity] = !isFrozen[entity];
+            return List.of();
+        }
+        if (open.isEmpty() || random.nextInt(8) == 0) {
+            Transfer transfer = new Transfer(entity, random);
+            transfers.add(transfer);
+            return transfer.goOn(saga -> saga.start(0));
+        }
+        Transfer transfer = open.get(random.nextInt(open.size()));
+        return switch (random.nextInt(8)) {
+            case 0 -> transfer.giveUp();
+            case 1 -> transfer.skip();
+            default -> transfer.retry(random.nextInt(4) == 0);
+        };
+    }
+
+    @Override
+    public Answer handle(int entity, Object content) {
+        Book book = (Book) content;
+        if (isFrozen[entity] || balances[entity] + book.cents() < 0) {
+            return Answer.of(Verdict.REJECTED, "frozen, or too little");
+        }
+        book.transfer().book(new Leg(entity, book.cents()));
+        return Answer.success(Cbor.NONE);
+    }
+
+    @Override
+    public List<Letter> answered(int entity, Object content, Answer answer) {
+        Book book = (Book) content;
+        boolean hasWorked = answer.verdict() == Verdict.SUCCESS
+                || fault == Fault.IGNORES_REFUSAL
+                || (fault == Fault.GIVES_UP_UNDO && book.transfer().stored.phase() == Phase.UNDOING);
+        return book.transfer()
+                .goOn(
+                        hasWorked
+                                ? saga -> saga.worked(book.turn(), 0)
+                                : saga -> saga.refused(book.turn(), answer.text(), 0));
+    }
+
+    @Override
+    public List<Letter> calm(int entity) {
+        Arrays.fill(isFrozen, false);
+        return open(entity).stream()
+                .flatMap(transfer -> transfer.retry(false).stream())
+                .toList();
+    }
+
+    @Override
+    public @Nullable String judge() {
+        for (Transfer transfer : transfers) {
+            if (!transfer.isWhole()) {
+                return "transfer " + transfers.indexOf(transfer) + " is " + transfer.stored.phase() + " with "
+                        + transfer.legs;
+            }
+        }
+        long total = Arrays.stream(balances).sum();
+        return total == FIRST * balances.length ? null : "the total is " + total;
+    }
+
+    /** How each transfer has ended, and with how many legs. */
+    List<String> ends() {
+        return transfers.stream()
+                .map(transfer -> transfer.stored.phase() + " " + transfer.legs.size())
+                .toList();
+    }
+
+    private List<Transfer> open(int entity) {
+        return transfers.stream()
+                .filter(transfer -> transfer.home == entity && transfer.stored.awaited() != Awaited.NONE)
+                .toList();
+    }
+
+    private final class Transfer {
+        private static final List<StepRule> RULES =
+                List.of(new StepRule(WITHDRAW, true, 1, 1000), new StepRule("deposit", false, 1, 1000));
+
+        private final int home;
+        private final Leg out;
+        private final Leg in;
+        private final Leg back;
+        private final List<Leg> legs = new ArrayList<>();
+        private Progress stored = Progress.NONE;
+
+        Transfer(int home, Random random) {
+            long cents = random.nextLong(1, 80);
+            this.home = home;
+            this.out = new Leg(random.nextInt(balances.length), -cents);
+            this.in = new Leg(random.nextInt(balances.length), cents);
+            this.back = new Leg(out.account(), cents);
+        }
+
+        List<Letter> goOn(Consumer<Saga> input) {
+            Saga saga = new Saga(RULES, stored);
+            input.accept(saga);
+            boolean isToBegin = saga.isToBegin();
+            if (isToBegin) {
+                saga.waitsFor(Awaited.ANSWER, 0);
+            }
+            stored = saga.progress();
+            return isToBegin
+                    ? List.of(new Letter(
+                            present().account(),
+                            new Book(this, stored.turn(), present().cents())))
+                    : List.of();
+        }
+
+        private Leg present() {
+            if (stored.phase() == Phase.UNDOING) {
+                return back;
+            }
+            return stored.step().equals(WITHDRAW) ? out : in;
+        }
+
+        /** As a reminder does, which may come whatever the workflow waits for. */
+        List<Letter> retry(boolean crashes) {
+            Progress before = stored;
+            List<Letter> letters = goOn(saga -> saga.due(before.turn(), 0));
+            if (fault == Fault.STORES_LATE && crashes) {
+                stored = before;
+            }
+            return letters;
+        }
+
+        List<Letter> giveUp() {
+            int turn = stored.turn();
+            return fault == Fault.UNDOES_UNSETTLED && stored.phase() == Phase.RUNNING
+                    ? goOn(saga -> saga.refused(turn, "too late", 0))
+                    : goOn(saga -> saga.late(turn, "too late", 0));
+        }
+
+        /** For one that is stuck a person books by hand, between two attempts. Others are skipped carelessly, if they allow it. */
+        List<Letter> skip() {
+            if (stored.isStuck() && stored.awaited() == Awaited.RETRY) {
+                book(present());
+            } else if (stored.isStuck() || !(fault == Fault.SKIPS_UNDER_WAY || new Saga(RULES, stored).maySkip())) {
+                return List.of();
+            }
+            int turn = stored.turn();
+            return goOn(saga -> saga.worked(turn, 0));
+        }
+
+        void book(Leg leg) {
+            balances[leg.account()] += leg.cents();
+            legs.add(leg);
+        }
+
+        boolean isWhole() {
+            return stored.phase() == Phase.DONE
+                    ? legs.equals(List.of(out, in))
+                    : stored.phase() == Phase.UNDONE && (legs.isEmpty() || legs.equals(List.of(out, back)));
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package dev.muster.sharding.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Whatever the network does and whoever crashes, each workflow moves its money once or not at all, and comes to an end. */
+class BankTest {
+    private static final int SEEDS = 10_000;
+
+    @Test
+    void no_transfer_is_half_done_or_done_twice() {
+        Map<String, Integer> ends = new TreeMap<>();
+        for (long seed = 0; seed < SEEDS; seed++) {
+            Bank bank = new Bank(Bank.Fault.NONE);
+
+            assertThat(new Correspondence(seed, Correspondence.Fault.NONE, bank).run())
+                    .as("seed %d", seed)
+                    .isNull();
+            bank.ends().forEach(end -> ends.merge(end, 1, Integer::sum));
+        }
+
+        System.out.println("transfers by their end and their legs: " + ends);
+        assertThat(ends).containsOnlyKeys("DONE 2", "UNDONE 0", "UNDONE 2");
+        assertThat(ends.values()).allMatch(count -> count > SEEDS);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void a_fault_of_a_workflow_shows_in_the_books(Bank.Fault fault) {
+        assertThat(isFound(Correspondence.Fault.NONE, fault)).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NOTES_LATE", "FORGETS_UNASKED", "TRUSTS_OLD"})
+    void a_fault_of_the_messages_shows_in_the_books(Correspondence.Fault fault) {
+        assertThat(isFound(fault, Bank.Fault.NONE)).isTrue();
+    }
+
+    private static boolean isFound(Correspondence.Fault ofMessages, Bank.Fault ofWorkflows) {
+        return LongStream.range(0, SEEDS).anyMatch(seed -> {
+            Bank bank = new Bank(ofWorkflows);
+            return new Correspondence(seed, ofMessages, bank).run() != null && bank.judge() != null;
+        });
+    }
+}

@@ -1,0 +1,30 @@
+package dev.muster.sharding.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.delivery.Correspondence.Fault;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Whatever the network does and whoever crashes, each stored message is handled once, in order. */
+class CorrespondenceTest {
+    private static final int SEEDS = 10_000;
+
+    private static LongStream seedsThatFail(Fault fault) {
+        return LongStream.range(0, SEEDS).filter(seed -> new Correspondence(seed, fault).run() != null);
+    }
+
+    @Test
+    void each_message_is_handled_once_and_in_order() {
+        assertThat(seedsThatFail(Fault.NONE).mapToObj(seed -> seed + ": " + new Correspondence(seed, Fault.NONE).run()))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void a_fault_is_found(Fault fault) {
+        assertThat(seedsThatFail(fault).findFirst()).isPresent();
+    }
+}

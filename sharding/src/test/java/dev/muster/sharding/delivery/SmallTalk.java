@@ -1,0 +1,35 @@
+package dev.muster.sharding.delivery;
+
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.request.Answer;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/** Letters to anybody that lead to nothing. */
+final class SmallTalk implements Business {
+    @Override
+    public List<Letter> act(int entity, Random random) {
+        return List.of(new Letter(random.nextInt(Correspondence.ENTITIES), "hello"));
+    }
+
+    @Override
+    public Answer handle(int entity, Object content) {
+        return Answer.success(Cbor.NONE);
+    }
+
+    @Override
+    public @Nullable List<Letter> answered(int entity, Object content, Answer answer) {
+        return null;
+    }
+
+    @Override
+    public List<Letter> calm(int entity) {
+        return List.of();
+    }
+
+    @Override
+    public @Nullable String judge() {
+        return null;
+    }
+}
