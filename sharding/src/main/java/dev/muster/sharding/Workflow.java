@@ -2,7 +2,7 @@ package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.Addressee;
-import dev.muster.sharding.workflow.Saga;
+import dev.muster.sharding.saga.Saga;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

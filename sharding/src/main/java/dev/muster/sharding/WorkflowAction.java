@@ -2,7 +2,7 @@ package dev.muster.sharding;
 
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.workflow.Awaited;
+import dev.muster.sharding.saga.Awaited;
 import java.time.Duration;
 import java.util.function.Consumer;
 

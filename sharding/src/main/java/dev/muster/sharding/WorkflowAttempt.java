@@ -5,7 +5,7 @@ import dev.muster.sharding.Workflow.Returned;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.StepResults;
 import dev.muster.sharding.behavior.StepResults.Result;
-import dev.muster.sharding.workflow.Progress;
+import dev.muster.sharding.saga.Progress;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;

@@ -7,8 +7,8 @@ import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.workflow.Phase;
-import dev.muster.sharding.workflow.Run;
+import dev.muster.sharding.saga.Phase;
+import dev.muster.sharding.saga.Run;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

@@ -7,8 +7,8 @@ import dev.muster.sharding.WorkflowAction.Call;
 import dev.muster.sharding.WorkflowAction.Kind;
 import dev.muster.sharding.WorkflowAction.Pause;
 import dev.muster.sharding.WorkflowAction.Receive;
-import dev.muster.sharding.workflow.Awaited;
-import dev.muster.sharding.workflow.Progress;
+import dev.muster.sharding.saga.Awaited;
+import dev.muster.sharding.saga.Progress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.workflow.Awaited;
-import dev.muster.sharding.workflow.Progress;
-import dev.muster.sharding.workflow.Saga;
+import dev.muster.sharding.saga.Awaited;
+import dev.muster.sharding.saga.Progress;
+import dev.muster.sharding.saga.Saga;
 import java.time.Instant;
 
 /**

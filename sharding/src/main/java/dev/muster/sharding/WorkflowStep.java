@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.workflow.StepRule;
+import dev.muster.sharding.saga.StepRule;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import java.util.function.Function;

@@ -233,7 +233,7 @@ class WorkflowTest {
         purchase.restart();
         last(purchase).reply(0L);
         assertThat(where(purchase)).isEqualTo("RUNNING order");
-        assertThat(((dev.muster.sharding.workflow.Run<?>) purchase.state()).latest())
+        assertThat(((dev.muster.sharding.saga.Run<?>) purchase.state()).latest())
                 .isEqualTo(new Purchase.Plan("ann", 5, "eve", ""));
     }
 

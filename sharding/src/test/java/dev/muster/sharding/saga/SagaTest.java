@@ -1,4 +1,4 @@
-package dev.muster.sharding.workflow;
+package dev.muster.sharding.saga;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.muster.sharding.workflow;
+package dev.muster.sharding.saga;
 
 import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.Unicode;
