@@ -38,11 +38,6 @@ public final class AskTimeout extends EntityException {
         }
     }
 
-    /** Of an {@link EntityKit}. */
-    static AskTimeout inKit(String entity, String request, Duration timeout, String progress) {
-        return new AskTimeout(new Circumstances(entity, request, timeout, "of the kit", null, progress));
-    }
-
     /** With all that is known. */
     public AskTimeout(Circumstances circumstances) {
         super(circumstances.sentence());

@@ -269,7 +269,8 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(work, "the work of pipeBlocking must not be null");
         behavior.turn()
-                .request(new Output.Pipe(pipe -> BlockingCall.start(pipe, work, delivery(pipe, request, onFailure))));
+                .request(new Output.Pipe(
+                        pipe -> PipeCalls.startBlocking(pipe, work, delivery(pipe, request, onFailure))));
     }
 
     @SuppressWarnings("NullAway") // The value is null only if the user's work or stage produced null.
@@ -278,7 +279,7 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         return (value, failure) ->
-                pipe.accept(() -> failure == null ? request.apply(value) : onFailure.apply(causeOf(failure)));
+                pipe.accept(() -> failure == null ? request.apply(value) : onFailure.apply(PipeCalls.causeOf(failure)));
     }
 
     private static <E extends Entity<E>> Request<E, ?> rethrow(Throwable failure) {
@@ -294,10 +295,6 @@ public abstract class Entity<E extends Entity<E>> {
     /** The machine behind this entity, for its host. */
     final EntityBehavior behavior() {
         return behavior;
-    }
-
-    static Throwable causeOf(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     /** The user's view of the behavior's timers. */

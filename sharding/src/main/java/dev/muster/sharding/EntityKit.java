@@ -2,6 +2,7 @@ package dev.muster.sharding;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -23,10 +24,11 @@ import java.util.function.Supplier;
  * @param <E> the entity class
  */
 public final class EntityKit<E extends Entity<E>> {
+    private final List<Sent> sent = new ArrayList<>();
     private final KitHost<E> host;
 
-    private EntityKit(KitHost<E> host) {
-        this.host = host;
+    private EntityKit(Supplier<E> factory, String id, EntitySettings settings) {
+        host = new KitHost<>(factory, Entity::behavior, id, settings, message -> sent.add(new Sent(message)));
     }
 
     /**
@@ -40,7 +42,7 @@ public final class EntityKit<E extends Entity<E>> {
 
     /** The same with the settings that the entity has on its nodes. */
     public static <E extends Entity<E>> EntityKit<E> of(Supplier<E> factory, String id, EntitySettings settings) {
-        return new EntityKit<>(new KitHost<>(factory, id, settings));
+        return new EntityKit<>(factory, id, settings);
     }
 
     /**
@@ -51,7 +53,9 @@ public final class EntityKit<E extends Entity<E>> {
      * @throws UnserializableMessage when the request, its reply, an event or a state cannot be encoded
      */
     public <R> Outcome<R> ask(Request<E, R> request) {
-        return host.ask(request);
+        Outcome<R> outcome = new Outcome<>();
+        outcome.writes(host.ask(request, outcome::answer));
+        return outcome;
     }
 
     /**
@@ -60,7 +64,9 @@ public final class EntityKit<E extends Entity<E>> {
      * @throws IllegalStateException when the entity stores nothing
      */
     public <R> Outcome<R> askOnce(String key, Request<E, R> request) {
-        return host.askOnce(key, request);
+        Outcome<R> outcome = new Outcome<>();
+        outcome.writes(host.askOnce(key, request, outcome::answer));
+        return outcome;
     }
 
     /** Passivates the entity and starts it again from what is stored. Timers end; {@link Entity#onActivate} runs again. */
@@ -122,7 +128,8 @@ public final class EntityKit<E extends Entity<E>> {
 
     /** All requests that the entity sent to others so far, in order. */
     public List<Sent> sent() {
-        return host.sent();
+        host.drain();
+        return List.copyOf(sent);
     }
 
     /** Lets virtual time pass: fires the timers that fall due, in order, and has the entity leave memory when it has been idle. */

@@ -14,6 +14,7 @@ import dev.muster.sharding.delivery.LedgerPart;
 import dev.muster.sharding.delivery.Retention;
 import dev.muster.sharding.delivery.RetryState;
 import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestKey;
 import dev.muster.sharding.request.Verdict;
@@ -21,11 +22,11 @@ import dev.muster.sharding.storage.TypeStorage;
 import dev.muster.sharding.threads.EntityThreads;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 /** Hosts one entity for an {@link EntityKit}, as a node does for a cluster. Not thread safe. */
 final class KitHost<E extends Entity<E>> implements References {
     private final Supplier<E> factory;
+    private final Function<E, EntityBehavior> behaviorOf;
+    private final Consumer<KitMessage> onSent;
     private final String id;
     private final EntitySettings settings;
     private final Class<?> type;
@@ -40,7 +43,6 @@ final class KitHost<E extends Entity<E>> implements References {
     private final KitStore store;
     private final LedgerKeeper keeper;
     private final KitRelay relay;
-    private final List<Sent> sent = new ArrayList<>();
     private final KitTime time = new KitTime();
     private final KitIdleness idleness;
     /** What waits to be handled: requests brought home by pipes, and those that the entity sent itself. */
@@ -58,47 +60,67 @@ final class KitHost<E extends Entity<E>> implements References {
     /** The test's thread while it runs a blocking call. */
     private volatile @Nullable Thread blockingCaller;
 
-    KitHost(Supplier<E> factory, String id, EntitySettings settings) {
+    /**
+     * Creates and activates the entity.
+     *
+     * @param behaviorOf returns the behavior of an instance, which only the API package can reach
+     * @param onSent receives each request that the entity sends to another one, starting during this call
+     */
+    public KitHost(
+            Supplier<E> factory,
+            Function<E, EntityBehavior> behaviorOf,
+            String id,
+            EntitySettings settings,
+            Consumer<KitMessage> onSent) {
         this.factory = factory;
+        this.behaviorOf = behaviorOf;
+        this.onSent = onSent;
         this.id = id;
         this.settings = settings;
         E first = factory.get();
         this.type = first.getClass();
-        this.protocol = new TypeProtocol(
-                first.getClass(), first.behavior().handled(), first.behavior().upcasts());
+        this.behavior = behaviorOf.apply(first);
+        this.protocol = new TypeProtocol(first.getClass(), behavior.handled(), behavior.upcasts());
         this.store = new KitStore(protocol);
         this.keeper = new LedgerKeeper(protocol, Retention.DEFAULT, 1);
         this.relay = new KitRelay(protocol, time, keeper, this);
-        this.behavior = first.behavior();
         this.idleness = new KitIdleness(time, settings, () -> behavior.hasPipes(), this::leaveAsIdle);
         this.putOff = start();
     }
 
-    /** Handles a request of the test that is to run once. */
-    <R> Outcome<R> askOnce(String key, Request<E, R> request) {
+    /** Like {@link #ask}, for a request with an idempotency key. */
+    public List<Object> askOnce(
+            String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onAnswer) {
         protocol.requireStored();
-        return ask(request, new RequestKey(key, time.now().toEpochMilli()));
+        return askWithKey(request, new RequestKey(key, time.now().toEpochMilli()), new KitCaller(onAnswer));
     }
 
-    /** Handles a request of the test. */
-    <R> Outcome<R> ask(Request<E, R> request) {
-        return ask(request, null);
+    /**
+     * Handles a request from the test and returns the events that it wrote.
+     *
+     * @param onAnswer receives the reply or the failure, now or later; only its first call counts
+     */
+    public List<Object> ask(Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onAnswer) {
+        return askWithKey(request, null, new KitCaller(onAnswer));
     }
 
-    private <R> Outcome<R> ask(Request<E, R> request, @Nullable RequestKey key) {
+    private List<Object> askWithKey(Request<E, ?> request, @Nullable RequestKey key, KitCaller caller) {
         advance(Duration.ZERO);
         requireTime();
-        Outcome<R> outcome = new Outcome<>();
-        outcome.writes(handle(delivery(RoundTrip.request(protocol, request), key, outcome::answer), true));
+        List<Object> written = handle(delivery(RoundTrip.request(protocol, request), key, caller::answer), true);
         drain();
-        if (!outcome.isAnswered()) {
-            time.after(outcome, settings.askTimeout(), () -> outcome.answer(null, lateAnswerTo(request)));
+        if (!caller.isAnswered()) {
+            time.after(caller, settings.askTimeout(), () -> caller.answer(null, lateAnswerTo(request)));
         }
-        return outcome;
+        return written;
+    }
+
+    static AskTimeout askTimeout(String entity, String request, Duration timeout, String progress) {
+        return new AskTimeout(new AskTimeout.Circumstances(entity, request, timeout, "of the kit", null, progress));
     }
 
     private AskTimeout lateAnswerTo(Request<E, ?> request) {
-        return AskTimeout.inKit(
+        return askTimeout(
                 protocol.name() + " [" + id + "]",
                 WireNames.readable(request.getClass()),
                 settings.askTimeout(),
@@ -195,7 +217,7 @@ final class KitHost<E extends Entity<E>> implements References {
     }
 
     /** Lets the entity leave memory, and come back at another time. */
-    void restartAt(Instant now) {
+    public void restartAt(Instant now) {
         leaveMemory();
         time.startAt(now);
         stuck = new StuckWorkflows();
@@ -203,14 +225,14 @@ final class KitHost<E extends Entity<E>> implements References {
     }
 
     /** Starts with what an earlier release has stored. */
-    void restartFromEvents(List<Object> events) {
+    public void restartFromEvents(List<Object> events) {
         store.beginWithEvents(events);
         keeper.clear();
         recover();
     }
 
     /** The same with a state. */
-    void restartFromState(Object state) {
+    public void restartFromState(Object state) {
         store.beginWithState(state);
         keeper.clear();
         recover();
@@ -226,24 +248,19 @@ final class KitHost<E extends Entity<E>> implements References {
         return stuck;
     }
 
-    String persistenceId() {
+    public String persistenceId() {
         return TypeStorage.persistenceIdOf(protocol.name(), id);
     }
 
-    Object state() {
+    public Object state() {
         return behavior.state();
     }
 
-    List<Object> events() {
+    public List<Object> events() {
         return store.events();
     }
 
-    List<Sent> sent() {
-        drain();
-        return List.copyOf(sent);
-    }
-
-    void advance(Duration duration) {
+    public void advance(Duration duration) {
         drain();
         time.advance(duration);
     }
@@ -272,7 +289,7 @@ final class KitHost<E extends Entity<E>> implements References {
         drain();
     }
 
-    void drain() {
+    public void drain() {
         for (Runnable next = inbox.poll(); next != null; next = inbox.poll()) {
             next.run();
         }
@@ -280,7 +297,7 @@ final class KitHost<E extends Entity<E>> implements References {
 
     @Override
     public <T extends Entity<T>> EntityRef<T> to(Class<T> other, String otherId, EntityBehavior sender) {
-        return new KitRef<>(other, Sharding.checked(otherId), settings.askTimeout(), sender, this);
+        return new KitRef<>(other, EntityName.requireValidId(otherId), settings.askTimeout(), sender, this);
     }
 
     @Override
@@ -297,11 +314,11 @@ final class KitHost<E extends Entity<E>> implements References {
     }
 
     /** Hands a request to the test, or to the entity itself. */
-    void deliver(Sent request) {
+    void deliver(KitMessage request) {
         if (isItself(request.type(), request.id())) {
             later(() -> handle(request));
         } else {
-            sent.add(request);
+            onSent.accept(request);
         }
     }
 
@@ -329,7 +346,7 @@ final class KitHost<E extends Entity<E>> implements References {
     }
 
     /** Handles what the entity sent itself. */
-    private void handle(Sent send) {
+    private void handle(KitMessage send) {
         try {
             requireTime();
             handle(
@@ -361,7 +378,7 @@ final class KitHost<E extends Entity<E>> implements References {
         if (retries != null) { // The test is asked for its answers again, as after a crash.
             keeper.resume(new RetryState(List.of(), List.of(), retries.postponedReminders()));
         }
-        behavior = factory.get().behavior();
+        behavior = behaviorOf.apply(factory.get());
         putOff = start();
     }
 

@@ -70,8 +70,8 @@ record KitRef<E extends Entity<E>>(
         send(request, Kind.TELL, askTimeout);
     }
 
-    private Sent send(Request<E, ?> request, Kind kind, Duration timeout) {
-        Sent prepared = new Sent(type, id, host.relay().received(type, id, request), kind);
+    private KitMessage send(Request<E, ?> request, Kind kind, Duration timeout) {
+        KitMessage prepared = new KitMessage(type, id, host.relay().received(type, id, request), kind);
         Runnable send = () -> host.relay().send(prepared, timeout);
         if (!sender.holds(send)) {
             send.run();

@@ -34,7 +34,7 @@ final class KitRelay {
     private final Map<EntityName, Class<?>> receivers = new HashMap<>();
     private final Map<Encoded, Object> requests = new HashMap<>();
     /** By the number of the message. */
-    private final Map<Long, Sent> sent = new HashMap<>();
+    private final Map<Long, KitMessage> sent = new HashMap<>();
 
     KitRelay(TypeProtocol protocol, KitTime time, LedgerKeeper keeper, KitHost<?> host) {
         this.protocol = protocol;
@@ -49,7 +49,7 @@ final class KitRelay {
     }
 
     /** Lets a request go that is not stored. */
-    void send(Sent request, Duration timeout) {
+    void send(KitMessage request, Duration timeout) {
         host.deliver(request);
         if (request.kind() == Sent.Kind.ASK) {
             time.after(request, timeout, () -> {
@@ -110,10 +110,10 @@ final class KitRelay {
 
     @SuppressWarnings("FutureReturnValueIgnored") // the answer comes home by itself
     private void sendStored(Outgoing message) {
-        Sent known = sent.get(message.number());
+        KitMessage known = sent.get(message.number());
         if (known == null) {
             Class<?> type = known(receivers, message.to());
-            known = new Sent(type, message.to().id(), known(requests, message.message()), Sent.Kind.ASK);
+            known = new KitMessage(type, message.to().id(), known(requests, message.message()), Sent.Kind.ASK);
             sent.put(message.number(), known);
             host.deliver(known);
         }

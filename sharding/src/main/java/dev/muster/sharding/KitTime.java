@@ -41,7 +41,7 @@ final class KitTime {
 
     /** Ends all that the entity has under way. Whoever asked it waits on. */
     void clear() {
-        timers.keySet().removeIf(key -> !(key instanceof Outcome<?>));
+        timers.keySet().removeIf(key -> !(key instanceof KitCaller));
     }
 
     /** Begins anew at another time. */

@@ -9,7 +9,6 @@ import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
 import dev.muster.sharding.delivery.LedgerEntry.Reminder;
 import dev.muster.sharding.delivery.LedgerEntry.Unneeded;
 import dev.muster.sharding.delivery.Recurrence;
-import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.RequestKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,13 +74,8 @@ public final class Persisted<S> {
      * @throws UnserializableMessage when the message cannot be encoded
      */
     public <T extends Entity<T>> Persisted<S> thenSend(EntityRef<T> to, Request<T, ?> message) {
-        Addressee receiver = addressee(to);
+        Addressee receiver = Addressee.of(to);
         return wanting(new Outgoing(0, receiver.name(), receiver.encoded(message), ""));
-    }
-
-    /** The same for an entity that knows its messages by a tag: see {@link dev.muster.sharding.behavior.TaggedAnswers}. */
-    void send(EntityName to, Encoded message, String tag) {
-        wanting(new Outgoing(0, to, message, tag));
     }
 
     /**
@@ -148,15 +142,7 @@ public final class Persisted<S> {
     }
 
     private Encoded own(Request<?, ?> request) {
-        return addressee(entity.self()).encoded(request);
-    }
-
-    static Addressee addressee(EntityRef<?> entity) {
-        if (entity instanceof Addressee addressee) {
-            return addressee;
-        }
-        throw new IllegalArgumentException("stored messages go to references that entity(...) has returned, not to a "
-                + entity.getClass().getName());
+        return Addressee.of(entity.self()).encoded(request);
     }
 
     private static String named(String name) {

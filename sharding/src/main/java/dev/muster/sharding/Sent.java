@@ -1,8 +1,6 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.codec.RoundTrip;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,37 +16,30 @@ public final class Sent {
         ASK
     }
 
-    private final Class<?> type;
-    private final String id;
-    private final Object request;
-    private final Kind kind;
-    private final CompletableFuture<@Nullable Object> answer = new CompletableFuture<>();
+    private final KitMessage message;
 
-    Sent(Class<?> type, String id, Object request, Kind kind) {
-        this.type = type;
-        this.id = id;
-        this.request = request;
-        this.kind = kind;
+    Sent(KitMessage message) {
+        this.message = message;
     }
 
     /** The class of the entity it was sent to. */
     public Class<?> type() {
-        return type;
+        return message.type();
     }
 
     /** The id of the entity it was sent to. */
     public String id() {
-        return id;
+        return message.id();
     }
 
     /** The request, as it would arrive. */
     public Object request() {
-        return request;
+        return message.request();
     }
 
     /** Whether a reply is expected. */
     public Kind kind() {
-        return kind;
+        return message.kind();
     }
 
     /**
@@ -59,7 +50,7 @@ public final class Sent {
      */
     public void reply(@Nullable Object value) {
         requireOpen();
-        answer.complete(RoundTrip.reply(request.getClass(), value));
+        message.answer().complete(RoundTrip.reply(request().getClass(), value));
     }
 
     /**
@@ -69,39 +60,18 @@ public final class Sent {
      */
     public void fail(EntityException failure) {
         requireOpen();
-        answer.completeExceptionally(failure);
-    }
-
-    void answer(@Nullable Object value, @Nullable EntityException failure) {
-        if (failure == null) {
-            answer.complete(value);
-        } else {
-            answer.completeExceptionally(failure);
-        }
-    }
-
-    /** Nobody has answered in time. */
-    void expire(Duration timeout) {
-        answer.completeExceptionally(AskTimeout.inKit(
-                type.getSimpleName() + " [" + id + "]",
-                request.getClass().getSimpleName(),
-                timeout,
-                "the test did not answer"));
-    }
-
-    CompletableFuture<@Nullable Object> answer() {
-        return answer;
+        message.answer().completeExceptionally(failure);
     }
 
     @Override
     public String toString() {
-        return kind + " " + type.getSimpleName() + " [" + id + "] " + request;
+        return kind() + " " + type().getSimpleName() + " [" + id() + "] " + request();
     }
 
     private void requireOpen() {
-        if (kind == Kind.TELL || answer.isDone()) {
+        if (kind() == Kind.TELL || message.answer().isDone()) {
             throw new IllegalStateException(this + " cannot be answered: it was "
-                    + (kind == Kind.TELL ? "told" : "answered already, or its time was up"));
+                    + (kind() == Kind.TELL ? "told" : "answered already, or its time was up"));
         }
     }
 }

@@ -252,7 +252,7 @@ public final class Sharding implements AutoCloseable {
         return region;
     }
 
-    static String checked(String id) {
+    private static String checked(String id) {
         return EntityName.requireValidId(id);
     }
 }

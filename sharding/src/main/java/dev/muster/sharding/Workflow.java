@@ -2,11 +2,11 @@ package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.saga.Run;
 import dev.muster.sharding.saga.Saga;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -38,8 +38,7 @@ import java.util.function.Function;
  * @param <P> what a workflow is started with: a record
  */
 public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
-    private final Map<String, WorkflowStep<P, ?>> steps = new LinkedHashMap<>();
-    private final WorkflowRunner<W, P> runner = new WorkflowRunner<>(this, steps);
+    private final WorkflowRunner<W, P> runner = new WorkflowRunner<>(behavior(), new RunnerHost());
 
     @Wire("Workflow.Start")
     record Start<W extends Workflow<W, P>, P>(P plan) implements Request<W, WorkflowStatus> {}
@@ -76,8 +75,27 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     record Forget<W extends Workflow<W, P>, P>() implements Request<W, Void> {}
 
     /** Only subclasses make workflows. */
+    @SuppressWarnings("unchecked") // the parameters of the requests are those of the workflow
     protected Workflow() {
-        runner.declare();
+        addHandler(Start.class, start -> runner.start(((Start<W, P>) start).plan()));
+        addHandler(GetStatus.class, request -> reply(runner.status()));
+        addHandler(AwaitEnd.class, request -> runner.awaitEnd());
+        addHandler(Retry.class, request -> runner.retry());
+        addHandler(Skip.class, skip -> runner.skip(skip.step()));
+        addHandler(Undo.class, undo -> runner.undo(undo.reason()));
+        addHandler(Due.class, due -> runner.due(due.turn()));
+        addHandler(Late.class, late -> runner.late(late.turn()));
+        addHandler(
+                Returned.class, call -> runner.returned(call.turn(), call.before(), call.failure(), call.isRefused()));
+        addHandler(Forget.class, request -> runner.forget());
+        behavior().keep(Run.none());
+        behavior().handlers().addTagged(runner);
+    }
+
+    /** Like {@link #on}, which does not accept the class literal of a generic record. */
+    @SuppressWarnings("unchecked") // the behavior calls it only with instances of the class it was declared for
+    private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
+        behavior().handlers().add(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
@@ -153,20 +171,20 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException when another step waits for the same type
      */
     protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> request) {
-        WorkflowStep<P, Q> step = add(
-                new WorkflowStep<>(name, request, plan -> new WorkflowAction<>(new WorkflowAction.Receive())), name);
+        WorkflowStep<P, Q> step =
+                add(new WorkflowStep<>(name, request, plan -> new WorkflowAction<>(new StepAction.Receive())), name);
         if (behavior().handled().contains(request)) {
             throw new IllegalStateException(getClass().getSimpleName() + " has two uses for " + request.getSimpleName()
                     + ", one of them at the step [" + name + "]; give each step that waits a request of its own");
         }
-        on(request, value -> runner.received(step, value));
+        on(request, value -> runner.received(step.definition(), value));
         return step;
     }
 
     private <R> WorkflowStep<P, R> add(WorkflowStep<P, R> step, String name) {
         behavior().handlers().requireConstructor("the step [" + name + "]");
         Unicode.requireWellFormed("the name of a step", name);
-        if (name.isEmpty() || steps.putIfAbsent(name, step) != null) {
+        if (name.isEmpty() || !runner.addStep(step.definition())) {
             throw new IllegalStateException(getClass().getSimpleName() + " must have one step with the name [" + name
                     + "], and names must not be empty");
         }
@@ -190,8 +208,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /** Asks an entity: once in effect, and for as long as it takes. If it refuses, what was done is undone. */
     protected final <E extends Entity<E>, R> WorkflowAction<R> ask(Class<E> type, String id, Request<E, R> request) {
-        Addressee to = Persisted.addressee(entity(type, id));
-        return new WorkflowAction<>(new WorkflowAction.Ask(to.name(), to.encoded(request)));
+        Addressee to = Addressee.of(entity(type, id));
+        return new WorkflowAction<>(new StepAction.Ask(to.name(), to.encoded(request)));
     }
 
     /**
@@ -203,7 +221,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *     {@link #callBlocking}
      */
     protected final <R> WorkflowAction<R> call(Function<String, ? extends CompletionStage<R>> service) {
-        return new WorkflowAction<>(new WorkflowAction.Call(attempt -> attempt.call(service)));
+        return new WorkflowAction<>(new StepAction.Call(attempt -> attempt.call(service)));
     }
 
     /**
@@ -220,18 +238,18 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     protected <R> WorkflowAction<R> callBlocking(BlockingService<R> service) { // Not final: a subclass may have it.
         Objects.requireNonNull(service, "the service of callBlocking must not be null");
-        return new WorkflowAction<>(new WorkflowAction.Call(attempt -> attempt.callBlocking(service)));
+        return new WorkflowAction<>(new StepAction.Call(attempt -> attempt.callBlocking(service)));
     }
 
     /** Waits for a time. Zero or less means no wait, and a time that is too long to represent means forever. */
     protected final WorkflowAction<Void> pause(Duration time) {
         return new WorkflowAction<>(
-                new WorkflowAction.Pause(Objects.requireNonNull(time, "the time of a pause must not be null")));
+                new StepAction.Pause(Objects.requireNonNull(time, "the time of a pause must not be null")));
     }
 
     /** Does nothing; what is kept of it is null. */
     protected final <R> WorkflowAction<R> nothing() {
-        return new WorkflowAction<>(new WorkflowAction.Nothing());
+        return new WorkflowAction<>(new StepAction.Nothing());
     }
 
     /**
@@ -239,7 +257,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * outcome is unknown, the workflow is {@code STUCK} instead.
      */
     protected final <R> WorkflowAction<R> refuse(String reason) {
-        return new WorkflowAction<>(new WorkflowAction.Refuse(wellFormed(reason)));
+        return new WorkflowAction<>(new StepAction.Refuse(wellFormed(reason)));
     }
 
     /**
@@ -253,12 +271,56 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /** The names of its steps, in their order. */
     final List<String> stepNames() {
-        return List.copyOf(steps.keySet());
+        return runner.stepNames();
     }
 
     /** Resumes the work that was in progress when the workflow left memory. */
     @Override
     protected final void onActivate() {
         runner.resume();
+    }
+
+    private final class RunnerHost implements WorkflowHost<W, P> {
+        @Override
+        public Class<?> type() {
+            return Workflow.this.getClass();
+        }
+
+        @Override
+        public EntityRef<W> self() {
+            return Workflow.this.self();
+        }
+
+        @Override
+        public Instant now() {
+            return Workflow.this.now();
+        }
+
+        @Override
+        public Persisted<Run<P>> save(Run<P> state) {
+            behavior().turn().persists();
+            return new Persisted<>(Workflow.this, state);
+        }
+
+        @Override
+        public Persisted<Run<P>> erase() {
+            behavior().turn().persists();
+            return new Persisted<>(Workflow.this);
+        }
+
+        @Override
+        public Request<W, Void> dueRequest(int turn) {
+            return new Due<W, P>(turn);
+        }
+
+        @Override
+        public Request<W, Void> lateRequest(int turn) {
+            return new Late<W, P>(turn);
+        }
+
+        @Override
+        public Request<W, Void> returnedRequest(int turn, int failuresBefore, String failure, boolean isRefused) {
+            return new Returned<W, P>(turn, failuresBefore, failure, isRefused);
+        }
     }
 }

@@ -1,7 +1,5 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.Workflow.GetStatus;
-import dev.muster.sharding.Workflow.Returned;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.StepResults;
 import dev.muster.sharding.behavior.StepResults.Result;
@@ -21,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * result counts as long as the step has no other. Thread safe.
  */
 final class WorkflowAttempt {
+    private final WorkflowHost<?, ?> host;
     private final String key;
     private final Progress at;
     private final Supplier<StepResults> results;
@@ -31,7 +30,14 @@ final class WorkflowAttempt {
 
     private volatile Runnable interrupt = () -> {};
 
-    WorkflowAttempt(String key, Progress at, PipeSink pipe, Supplier<StepResults> results, Runnable onLateResult) {
+    WorkflowAttempt(
+            WorkflowHost<?, ?> host,
+            String key,
+            Progress at,
+            PipeSink pipe,
+            Supplier<StepResults> results,
+            Runnable onLateResult) {
+        this.host = host;
         this.key = key;
         this.at = at;
         this.pipe = new AtomicReference<>(pipe);
@@ -39,7 +45,7 @@ final class WorkflowAttempt {
         this.onLateResult = onLateResult;
     }
 
-    void call(Function<String, ? extends CompletionStage<?>> service) {
+    public void call(Function<String, ? extends CompletionStage<?>> service) {
         try {
             Objects.requireNonNull(
                             service.apply(key),
@@ -50,9 +56,9 @@ final class WorkflowAttempt {
         }
     }
 
-    void callBlocking(BlockingService<?> service) {
+    public void callBlocking(BlockingService<?> service) {
         PipeSink sink = Objects.requireNonNull(pipe.get());
-        interrupt = BlockingCall.start(
+        interrupt = PipeCalls.startBlocking(
                 sink,
                 () -> {
                     // While the call waited for a thread, another instance may have moved on and compensated the step.
@@ -71,13 +77,13 @@ final class WorkflowAttempt {
         }
         Consumer<Supplier<Object>> open = pipe.getAndSet(null);
         if (open != null) {
-            open.accept(() -> new GetStatus<>());
+            open.accept(Workflow::status);
             interrupt.run();
         }
     }
 
     private void complete(@Nullable Object value, @Nullable Throwable failure) {
-        Throwable cause = failure == null ? null : Entity.causeOf(failure);
+        Throwable cause = failure == null ? null : PipeCalls.causeOf(failure);
         boolean isRefused = cause instanceof RequestRejected;
         String reason =
                 cause == null ? "" : isRefused ? String.valueOf(cause.getMessage()) : WorkflowCode.describe(cause);
@@ -87,7 +93,7 @@ final class WorkflowAttempt {
             if (result != null) {
                 results.get().add(key, result);
             }
-            open.accept(() -> new Returned<>(at.turn(), at.failures(), reason, isRefused));
+            open.accept(() -> host.returnedRequest(at.turn(), at.failures(), reason, isRefused));
         } else if (result != null && results.get().addLate(key, result)) {
             onLateResult.run();
         }

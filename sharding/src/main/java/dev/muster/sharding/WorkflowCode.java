@@ -1,8 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.WorkflowAction.Kind;
-import dev.muster.sharding.WorkflowAction.Thrown;
+import dev.muster.sharding.StepAction.Thrown;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
@@ -35,7 +34,7 @@ record WorkflowCode(EntityName workflow, TypeProtocol protocol) {
     record Kept<P>(P plan, @Nullable String failure, boolean isUnstorable) {}
 
     /** Runs the step's function, or its compensation while the workflow is being undone. */
-    <P> Kind decide(WorkflowStep<P, ?> step, Phase phase, P plan) {
+    <P> StepAction decide(StepDefinition<P, ?> step, Phase phase, P plan) {
         try {
             return phase == Phase.UNDOING ? step.undo(plan) : step.act(plan);
         } catch (Throwable thrown) {
@@ -45,7 +44,7 @@ record WorkflowCode(EntityName workflow, TypeProtocol protocol) {
     }
 
     /** Puts a result into the plan, and checks that the new plan can be stored with {@code run}. */
-    <P> Kept<P> keep(WorkflowStep<P, ?> step, Run<P> run, P plan, @Nullable Object value) {
+    <P> Kept<P> keep(StepDefinition<P, ?> step, Run<P> run, P plan, @Nullable Object value) {
         if (!step.keeps()) {
             return new Kept<>(plan, null, false);
         }
@@ -88,7 +87,7 @@ record WorkflowCode(EntityName workflow, TypeProtocol protocol) {
         }
     }
 
-    private void log(String function, WorkflowStep<?, ?> step, Throwable thrown) {
+    private void log(String function, StepDefinition<?, ?> step, Throwable thrown) {
         try {
             LOG.warn("{} of the step [{}] of {} failed", function, step.name(), workflow, thrown);
         } catch (Throwable broken) { // the logger calls the exception's methods

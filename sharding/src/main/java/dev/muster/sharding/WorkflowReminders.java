@@ -1,19 +1,15 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.Workflow.Due;
-import dev.muster.sharding.Workflow.Forget;
-import dev.muster.sharding.Workflow.Late;
-import dev.muster.sharding.WorkflowAction.Call;
-import dev.muster.sharding.WorkflowAction.Kind;
-import dev.muster.sharding.WorkflowAction.Pause;
-import dev.muster.sharding.WorkflowAction.Receive;
+import dev.muster.sharding.StepAction.Call;
+import dev.muster.sharding.StepAction.Pause;
+import dev.muster.sharding.StepAction.Receive;
 import dev.muster.sharding.saga.Awaited;
 import dev.muster.sharding.saga.Progress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The reminders that are stored with a write which takes a workflow from one progress to the next. */
-record WorkflowReminders(Persisted<?> write, Progress before, Progress next) {
+record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, Progress before, Progress next) {
     /** An attempt that takes longer counts as failed. Its answer still counts when it comes. */
     private static final Duration LONGEST_CALL = Duration.ofMinutes(1);
 
@@ -28,13 +24,13 @@ record WorkflowReminders(Persisted<?> write, Progress before, Progress next) {
     private static final String END = "workflow: end";
 
     /** Schedules the next wake-up. */
-    void comeBack(Kind kind, long nowMillis, long pauseMillis) {
-        Due<?, ?> due = new Due<>(next.turn());
-        if (next.awaited() == Awaited.TIME && kind instanceof Pause pause) {
+    void comeBack(StepAction action, long nowMillis, long pauseMillis) {
+        Request<?, ?> due = host.dueRequest(next.turn());
+        if (next.awaited() == Awaited.TIME && action instanceof Pause pause) {
             write.remind(NEXT, pause.time(), due);
-        } else if (next.awaited() == Awaited.CALL && kind instanceof Call) {
+        } else if (next.awaited() == Awaited.CALL && action instanceof Call) {
             write.remind(NEXT, LONGEST_CALL, due);
-        } else if (next.awaited() == Awaited.VALUE && kind instanceof Receive) {
+        } else if (next.awaited() == Awaited.VALUE && action instanceof Receive) {
             long waitedMillis = nowMillis - next.sinceMillis();
             write.remind(NEXT, Duration.ofMillis(Math.max(MIN_RECHECK_MILLIS, waitedMillis / 4)), due);
         } else if (next.failures() > 0 && (next.failures() != before.failures() || next.turn() != before.turn())) {
@@ -52,12 +48,12 @@ record WorkflowReminders(Persisted<?> write, Progress before, Progress next) {
             return;
         }
         if (ofNext != null) {
-            write.remind(DEADLINE, ofNext, new Late<>(next.turn()));
+            write.remind(DEADLINE, ofNext, host.lateRequest(next.turn()));
         } else if (ofBefore != null) {
             write.cancelReminder(DEADLINE);
         }
         if (next.isOver() && kept != null) {
-            write.remind(END, kept, new Forget<>());
+            write.remind(END, kept, Workflow.forget());
         }
     }
 

@@ -1,24 +1,16 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.Workflow.AwaitEnd;
-import dev.muster.sharding.Workflow.Due;
-import dev.muster.sharding.Workflow.Forget;
-import dev.muster.sharding.Workflow.GetStatus;
-import dev.muster.sharding.Workflow.Late;
-import dev.muster.sharding.Workflow.Retry;
-import dev.muster.sharding.Workflow.Returned;
-import dev.muster.sharding.Workflow.Skip;
-import dev.muster.sharding.Workflow.Start;
-import dev.muster.sharding.Workflow.Undo;
-import dev.muster.sharding.WorkflowAction.Ask;
-import dev.muster.sharding.WorkflowAction.Call;
-import dev.muster.sharding.WorkflowAction.Kind;
-import dev.muster.sharding.WorkflowAction.Nothing;
-import dev.muster.sharding.WorkflowAction.Receive;
-import dev.muster.sharding.WorkflowAction.Refuse;
-import dev.muster.sharding.WorkflowAction.Thrown;
+import dev.muster.sharding.StepAction.Ask;
+import dev.muster.sharding.StepAction.Call;
+import dev.muster.sharding.StepAction.Nothing;
+import dev.muster.sharding.StepAction.Receive;
+import dev.muster.sharding.StepAction.Refuse;
+import dev.muster.sharding.StepAction.Thrown;
 import dev.muster.sharding.WorkflowCode.Kept;
+import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.LateReplies;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.StepResults;
 import dev.muster.sharding.behavior.StepResults.Result;
@@ -28,6 +20,7 @@ import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.Awaited;
@@ -37,11 +30,12 @@ import dev.muster.sharding.saga.Run;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.StepRule;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,7 +49,7 @@ import org.slf4j.Logger;
  * pause. A signal stays in {@link WorkflowSignals}, a reply with the entity that gave it, and the value of a call in the
  * node's {@link StepResults}.
  *
- * <p>The workflow sends itself {@link Retry} when there is something to look at. Unlike {@link Due}, that request is
+ * <p>The workflow sends itself {@link Workflow#retry} when there is something to look at. Unlike {@code Due}, that request is
  * harmless if it arrives late or twice. Not thread safe: the workflow owns it.
  */
 final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers {
@@ -64,46 +58,34 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     /** How long a workflow whose step is missing stays listed after it was last active. */
     private static final Duration MISSING_STEP_LISTING = Duration.ofHours(2);
 
-    private final Workflow<W, P> workflow;
-    private final Map<String, WorkflowStep<P, ?>> steps;
-    private final Waiting<WorkflowStatus> watchers = new Waiting<>();
+    private final EntityBehavior behavior;
+    private final WorkflowHost<W, P> host;
+    private final Map<String, StepDefinition<P, ?>> steps = new LinkedHashMap<>();
+    private final LateReplies watchers = new LateReplies();
     private @Nullable Duration kept;
     private @Nullable WorkflowCode code;
     private @Nullable WorkflowSignals signals;
     private @Nullable WorkflowAttempt attempt;
 
-    WorkflowRunner(Workflow<W, P> workflow, Map<String, WorkflowStep<P, ?>> steps) {
-        this.workflow = workflow;
-        this.steps = steps;
+    public WorkflowRunner(EntityBehavior behavior, WorkflowHost<W, P> host) {
+        this.behavior = behavior;
+        this.host = host;
     }
 
-    /** Declares the handlers. */
-    @SuppressWarnings("unchecked") // the parameters of the requests are those of the workflow
-    void declare() {
-        handle(Start.class, start -> start(((Start<W, P>) start).plan()));
-        handle(GetStatus.class, asked -> workflow.reply(status()));
-        handle(AwaitEnd.class, asked -> status().isOver() ? workflow.reply(status()) : workflow.replyLater(watchers));
-        handle(Retry.class, asked -> retry());
-        handle(Skip.class, skip -> skip(skip.step()));
-        handle(Undo.class, undo -> undo(undo.reason()));
-        handle(Due.class, due -> due(due.turn()));
-        handle(Late.class, late -> late(late.turn()));
-        handle(Returned.class, this::returned);
-        handle(Forget.class, asked -> forget());
-        workflow.behavior().keep(Run.none());
-        workflow.behavior().handlers().addTagged(this);
+    /** Appends a step, and returns false if its name is already taken. */
+    public boolean addStep(StepDefinition<P, ?> step) {
+        return steps.putIfAbsent(step.name(), step) == null;
     }
 
-    @SuppressWarnings("unchecked") // the behavior calls it only with instances of the class it was declared for
-    private <Q> void handle(Class<Q> type, Function<Q, Effect<?>> handler) {
-        workflow.behavior().handlers().add(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+    public List<String> stepNames() {
+        return List.copyOf(steps.keySet());
     }
 
-    void forgetAfter(Duration time) {
+    public void forgetAfter(Duration time) {
         kept = time;
     }
 
-    P plan() {
+    public P plan() {
         P plan = run().latest();
         if (plan == null) {
             throw new IllegalStateException(self() + " has no plan: nobody has started it");
@@ -118,9 +100,9 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     /** Continues after activation with whatever no reminder or stored message will trigger soon. */
-    void resume() {
+    public void resume() {
         Progress at = run().progress();
-        WorkflowStep<P, ?> step = steps.get(at.step());
+        StepDefinition<P, ?> step = steps.get(at.step());
         if (isUnknown(at)) {
             LOG.warn("{} cannot go on: {}", self(), Saga.missing(at.step()));
             list(status(), MISSING_STEP_LISTING);
@@ -128,7 +110,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             list(status(), listingTime(new Saga(rules(), at).pauseMillis()));
         }
         if (isWaitingInVain(at) || (at.awaited() == Awaited.CALL && pendingResult() != null)) {
-            workflow.behavior().turn().request(new Output.Pipe(pipe -> pipe.accept(() -> new Retry<W, P>())));
+            behavior.turn().request(new Output.Pipe(pipe -> pipe.accept(() -> Workflow.<W, P>retry())));
         } else if (step != null
                 && at.awaited() == Awaited.CALL
                 && code().decide(step, at.phase(), plan()) instanceof Call call) {
@@ -141,13 +123,13 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         if (at.awaited() != Awaited.VALUE) {
             return false;
         }
-        WorkflowStep<P, ?> step = steps.get(at.step());
+        StepDefinition<P, ?> step = steps.get(at.step());
         return step == null
                 ? !at.isStuck()
                 : step.signal() == null || at.isStuck() || signals().has(at.step());
     }
 
-    private Effect<WorkflowStatus> start(P plan) {
+    public Effect<WorkflowStatus> start(P plan) {
         P before = run().plan();
         if (before == null) {
             Run<P> started = run().startedWith(plan, millis());
@@ -155,25 +137,33 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             return goOn(started, plan, saga -> saga.start(millis())).thenReply(this::statusOf);
         }
         return isSamePlan(before, plan)
-                ? workflow.reply(status())
-                : workflow.reject(self() + " was started with another plan");
+                ? new Effect.Reply<>(status())
+                : new Effect.Reject<>(self() + " was started with another plan");
+    }
+
+    public Effect<WorkflowStatus> awaitEnd() {
+        if (status().isOver()) {
+            return new Effect.Reply<>(status());
+        }
+        behavior.turn().replyLater(watchers);
+        return new Effect.Later<>();
     }
 
     private boolean isSamePlan(P stored, P plan) {
         try {
             return stored.equals(plan)
-                    || encoded(new Start<W, P>(stored)).equals(encoded(new Start<W, P>(plan))); // for arrays
+                    || encoded(Workflow.<W, P>start(stored)).equals(encoded(Workflow.<W, P>start(plan))); // for arrays
         } catch (UnserializableMessage unstorable) {
             return false;
         }
     }
 
     private Encoded encoded(Request<?, ?> request) {
-        return Persisted.addressee(workflow.self()).encoded(request);
+        return Addressee.of(host.self()).encoded(request);
     }
 
     /** Handles the signal of a {@code waitFor} step, which may be the current step or a later one. */
-    Effect<Void> received(WorkflowStep<P, ?> step, Request<?, ?> signal) {
+    public Effect<Void> received(StepDefinition<P, ?> step, Request<?, ?> signal) {
         String name = step.name();
         Progress at = run().progress();
         boolean isCurrent = name.equals(at.step());
@@ -183,7 +173,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         boolean isRedelivery = isStored && signals().isRedelivery(name, signal, millis());
         boolean isDuplicate = isStored && !isRedelivery && !(isCurrent && at.isStuck());
         if (!isRedelivery && (isDuplicate || !new Saga(rules(), at).takes(name))) {
-            return workflow.reject(self() + " does not wait at the step [" + name + "]: " + status());
+            return new Effect.Reject<>(self() + " does not wait at the step [" + name + "]: " + status());
         }
         if (!isStored && !step.keeps()) {
             return advance(saga -> saga.received(name, millis()));
@@ -201,14 +191,15 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         try {
             encoded(signal);
         } catch (UnserializableMessage unstorable) { // a sender on this node has not had to encode it
-            return workflow.reject(self() + " cannot store the signal for [" + name + "]: " + unstorable.getMessage());
+            return new Effect.Reject<>(
+                    self() + " cannot store the signal for [" + name + "]: " + unstorable.getMessage());
         }
         Persisted<Run<P>> write = goOn(run(), plan(), input);
         signals().store(write, name, signal, millis() - at.sinceMillis());
         return write.thenDone();
     }
 
-    private Effect<WorkflowStatus> retry() {
+    public Effect<WorkflowStatus> retry() {
         Progress at = run().progress();
         Result result = pendingResult();
         if (result != null) {
@@ -221,28 +212,28 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             return goOn(run(), plan(), Saga::retry).thenReply(this::statusOf);
         }
         return at.awaited() == Awaited.ANSWER && at.hasUnkeptResult()
-                ? workflow.reply(status()) // the reply is about to be delivered again
-                : workflow.reject(self() + " has nothing to try again: " + status());
+                ? new Effect.Reply<>(status()) // the reply is about to be delivered again
+                : new Effect.Reject<>(self() + " has nothing to try again: " + status());
     }
 
-    private Effect<WorkflowStatus> skip(String step) {
+    public Effect<WorkflowStatus> skip(String step) {
         Progress at = run().progress();
         if (at.step().isEmpty() || !at.step().equals(step)) {
-            return workflow.reject(self() + " is not at the step [" + step + "]: " + status());
+            return new Effect.Reject<>(self() + " is not at the step [" + step + "]: " + status());
         }
         if (!new Saga(rules(), at).maySkip() && status().phase() != WorkflowStatus.Phase.STUCK) {
-            return workflow.reject(self() + " waits for the answer to the step [" + step
+            return new Effect.Reject<>(self() + " waits for the answer to the step [" + step
                     + "], which may still be a refusal; ask again when it has come or the workflow is stuck");
         }
         LOG.info("{} skips the step [{}]", self(), step);
         return goOn(run(), plan(), saga -> saga.worked(at.turn(), millis())).thenReply(this::statusOf);
     }
 
-    private Effect<WorkflowStatus> undo(String reason) {
+    public Effect<WorkflowStatus> undo(String reason) {
         Progress at = run().progress();
         Phase phase = at.phase();
         if (phase == Phase.NEW || phase == Phase.DONE) {
-            return workflow.reject(self() + " cannot be undone: " + status());
+            return new Effect.Reject<>(self() + " cannot be undone: " + status());
         }
         if (at.hasUnkeptResult()) {
             Result result = pendingResult();
@@ -257,7 +248,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         }
         return phase == Phase.RUNNING
                 ? goOn(run(), plan(), saga -> saga.giveUp(reason, millis())).thenReply(this::statusOf)
-                : workflow.reply(status());
+                : new Effect.Reply<>(status());
     }
 
     /**
@@ -266,7 +257,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
      */
     private boolean hasSignalToCompensate() {
         Progress at = run().progress();
-        WorkflowStep<P, ?> step = steps.get(at.step());
+        StepDefinition<P, ?> step = steps.get(at.step());
         return at.phase() == Phase.RUNNING
                 && at.awaited() == Awaited.RETRY
                 && !at.isUnclear()
@@ -277,21 +268,20 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private Persisted<Run<P>> compensateSignal(String reason) {
-        WorkflowStep<P, ?> step =
+        StepDefinition<P, ?> step =
                 Objects.requireNonNull(steps.get(run().progress().step()));
         P plan = keepStoredSignal(step, run(), plan()).plan();
         return goOn(run(), plan, saga -> saga.giveUpAfterSuccess(reason, millis()));
     }
 
-    private Effect<Void> forget() {
+    public Effect<Void> forget() {
         if (!status().isOver()) {
-            return workflow.reject(self() + " is not over: " + status());
+            return new Effect.Reject<>(self() + " is not over: " + status());
         }
-        workflow.behavior().turn().persists();
-        return new Persisted<Run<P>>(workflow).thenDone();
+        return host.erase().thenDone();
     }
 
-    private Effect<Void> late(int turn) {
+    public Effect<Void> late(int turn) {
         Progress at = run().progress();
         String reason = "the step [" + at.step() + "] was not done in time";
         return turn == at.turn() && hasSignalToCompensate()
@@ -299,16 +289,16 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
                 : advance(saga -> saga.late(turn, reason, millis()));
     }
 
-    private Effect<Void> due(int turn) {
+    public Effect<Void> due(int turn) {
         Progress at = run().progress();
         if (turn != at.turn()) {
-            return workflow.done();
+            return new Effect.Done();
         }
         Result result = pendingResult();
         if (result != null) {
             return accept(result).thenDone();
         }
-        WorkflowStep<P, ?> step = steps.get(at.step());
+        StepDefinition<P, ?> step = steps.get(at.step());
         boolean needsSignalNow = at.phase() == Phase.RUNNING
                 && at.awaited() == Awaited.TIME
                 && step != null
@@ -316,17 +306,17 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return advance(needsSignalNow ? Saga::retry : saga -> saga.due(turn, millis()));
     }
 
-    private Effect<Void> returned(Returned<?, ?> call) {
-        if (call.turn() != run().progress().turn()) {
-            return workflow.done();
+    public Effect<Void> returned(int turn, int failuresBefore, String failure, boolean isRefused) {
+        if (turn != run().progress().turn()) {
+            return new Effect.Done();
         }
         Result result = pendingResult();
         if (result != null) {
             return accept(result).thenDone();
         }
-        return call.isRefused() || call.failure().isEmpty()
-                ? workflow.done() // of an earlier run with the same id
-                : advance(saga -> saga.failed(call.turn(), call.before(), call.failure()));
+        return isRefused || failure.isEmpty()
+                ? new Effect.Done() // of an earlier run with the same id
+                : advance(saga -> saga.failed(turn, failuresBefore, failure));
     }
 
     /** Returns the outcome of the current step if it has arrived on this node and is not stored yet. */
@@ -372,7 +362,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     public void requireKnown(String turn) {
         Progress at = run().progress();
         if (Integer.parseInt(turn) == at.turn() && isUnknown(at)) {
-            workflow.behavior().stuck().add(self(), status(), workflow.now(), MISSING_STEP_LISTING);
+            behavior.stuck().add(self(), status(), host.now(), MISSING_STEP_LISTING);
             throw new NotYet(Saga.missing(at.step()));
         }
     }
@@ -385,7 +375,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     public Supplier<Effect<?>> replied(String turn, @Nullable Object reply) {
         Progress at = run().progress();
         if (Integer.parseInt(turn) != at.turn()) {
-            return workflow::done;
+            return Effect.Done::new;
         }
         Result result = results().add(keyOf(run()), Result.success(reply));
         Kept<P> kept = keep(reply);
@@ -416,7 +406,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
 
     private Effect<Void> advance(Consumer<Saga> input) {
         return run().plan() == null
-                ? workflow.done()
+                ? new Effect.Done()
                 : goOn(run(), plan(), input).thenDone();
     }
 
@@ -425,29 +415,29 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         Saga saga = new Saga(rules(), run.progress());
         input.accept(saga);
         P latest = plan;
-        Kind kind = new Nothing();
+        StepAction action = new Nothing();
         while (saga.isToBegin()) {
             Progress at = saga.progress();
-            WorkflowStep<P, ?> step = Objects.requireNonNull(steps.get(at.step()));
-            kind = code().decide(step, at.phase(), latest);
-            if (kind instanceof Nothing && at.phase() == Phase.UNDOING) {
+            StepDefinition<P, ?> step = Objects.requireNonNull(steps.get(at.step()));
+            action = code().decide(step, at.phase(), latest);
+            if (action instanceof Nothing && at.phase() == Phase.UNDOING) {
                 saga.worked(at.turn(), millis());
-            } else if (kind instanceof Nothing) {
+            } else if (action instanceof Nothing) {
                 latest = finishStep(saga, code().keep(step, run, latest, null));
-            } else if (kind instanceof Receive && !at.isUnclear() && signals().has(at.step())) {
+            } else if (action instanceof Receive && !at.isUnclear() && signals().has(at.step())) {
                 latest = finishStep(saga, keepStoredSignal(step, run, latest));
-            } else if (kind instanceof Refuse refusal) {
+            } else if (action instanceof Refuse refusal) {
                 saga.declined(refusal.reason(), millis());
-            } else if (kind instanceof Thrown thrown) {
+            } else if (action instanceof Thrown thrown) {
                 saga.blocked(thrown.text());
             } else {
-                saga.waitsFor(kind.awaited(), millis());
+                saga.waitsFor(action.awaited(), millis());
             }
         }
-        return store(run, run.at(latest, saga.progress()), kind, saga.pauseMillis());
+        return store(run, run.at(latest, saga.progress()), action, saga.pauseMillis());
     }
 
-    private Kept<P> keepStoredSignal(WorkflowStep<P, ?> step, Run<P> run, P plan) {
+    private Kept<P> keepStoredSignal(StepDefinition<P, ?> step, Run<P> run, P plan) {
         Object signal;
         try {
             signal = Objects.requireNonNull(step.signal()).cast(signals().read(step.name()));
@@ -468,18 +458,17 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return kept.plan();
     }
 
-    private Persisted<Run<P>> store(Run<P> before, Run<P> after, Kind kind, long pauseMillis) {
+    private Persisted<Run<P>> store(Run<P> before, Run<P> after, StepAction action, long pauseMillis) {
         Progress previous = before.progress();
         Progress next = after.progress();
-        workflow.behavior().turn().persists();
-        Persisted<Run<P>> write = new Persisted<>(workflow, after);
+        Persisted<Run<P>> write = host.save(after);
         if (next.isStuck() && !previous.isStuck()) {
             afterCommit(() -> LOG.warn("{} is stuck at the step [{}]: [{}]", self(), next.step(), next.trouble()));
         }
         if (next.isStuck()) {
             list(statusOf(after), listingTime(pauseMillis));
         } else if (previous.isStuck() || isUnknown(previous)) {
-            afterCommit(() -> workflow.behavior().stuck().remove(self()));
+            afterCommit(() -> behavior.stuck().remove(self()));
         }
         boolean hasLeftStep = next.turn() != previous.turn();
         if (hasLeftStep || next.awaited() != Awaited.CALL) {
@@ -489,13 +478,13 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
             afterCommit(() -> results().remove(keyOf(before)));
             signals().deleteObsolete(write, next);
         }
-        if (next.awaited() == Awaited.ANSWER && kind instanceof Ask ask) {
-            write.send(ask.to(), ask.message(), Integer.toString(next.turn()));
-        } else if (next.awaited() == Awaited.CALL && kind instanceof Call call) {
+        if (next.awaited() == Awaited.ANSWER && action instanceof Ask ask) {
+            behavior.turn().wants(new Outgoing(0, ask.to(), ask.message(), Integer.toString(next.turn())), after);
+        } else if (next.awaited() == Awaited.CALL && action instanceof Call call) {
             begin(call, after);
         }
-        WorkflowReminders reminders = new WorkflowReminders(write, previous, next);
-        reminders.comeBack(kind, millis(), pauseMillis);
+        WorkflowReminders reminders = new WorkflowReminders(host, write, previous, next);
+        reminders.comeBack(action, millis(), pauseMillis);
         reminders.limit(limitOf(previous), limitOf(next), kept);
         if (next.isOver()) {
             watchers.replyAll(statusOf(after));
@@ -504,8 +493,8 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private void list(WorkflowStatus status, Duration time) {
-        StuckWorkflows stuck = workflow.behavior().stuck();
-        afterCommit(() -> stuck.add(self(), status, workflow.now(), time));
+        StuckWorkflows stuck = behavior.stuck();
+        afterCommit(() -> stuck.add(self(), status, host.now(), time));
     }
 
     /** Outlasts the next attempt, which renews the entry. */
@@ -515,20 +504,20 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
 
     /** Runs an action once the handler's write has committed, or when the handler returns if it writes nothing. */
     private void afterCommit(Runnable action) {
-        workflow.behavior().turn().request(new Output.Send(action));
+        behavior.turn().request(new Output.Send(action));
     }
 
     private @Nullable Duration limitOf(Progress at) {
-        WorkflowStep<P, ?> step = at.phase() == Phase.RUNNING ? steps.get(at.step()) : null;
+        StepDefinition<P, ?> step = at.phase() == Phase.RUNNING ? steps.get(at.step()) : null;
         return step == null ? null : step.within();
     }
 
     /** Starts a call after the write that leads to it has committed. */
     private void begin(Call call, Run<P> run) {
-        workflow.behavior().turn().request(new Output.Pipe(pipe -> {
+        behavior.turn().request(new Output.Pipe(pipe -> {
             abandonAttempt();
             WorkflowAttempt next =
-                    new WorkflowAttempt(keyOf(run), run.progress(), pipe, this::results, this::retrySoon);
+                    new WorkflowAttempt(host, keyOf(run), run.progress(), pipe, this::results, this::retrySoon);
             attempt = next;
             call.start().accept(next);
         }));
@@ -541,21 +530,21 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         }
     }
 
-    /** Sends {@link Retry} to the workflow, which may have been passivated. Thread safe. */
+    /** Sends {@link Workflow#retry} to the workflow, which may have been passivated. Thread safe. */
     private void retrySoon() {
         try {
-            workflow.self().tell(new Retry<W, P>());
+            host.self().tell(Workflow.<W, P>retry());
         } catch (EntityException unsent) { // the next reminder or redelivery has the same effect
             LOG.debug("Failed to wake up {}: [{}]", self(), unsent.toString());
         }
     }
 
     private String keyOf(Run<P> run) {
-        return run.callKey(self().type(), workflow.id());
+        return run.callKey(self().type(), behavior.id());
     }
 
     private StepResults results() {
-        return workflow.behavior().stuck().results();
+        return behavior.stuck().results();
     }
 
     private WorkflowCode code() {
@@ -566,16 +555,28 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
         return Objects.requireNonNull(signals);
     }
 
-    private WorkflowStatus status() {
+    public WorkflowStatus status() {
         return statusOf(run());
     }
 
     private EntityName self() {
-        return new EntityName(WireNames.of(workflow.getClass()), workflow.id());
+        return new EntityName(WireNames.of(host.type()), behavior.id());
     }
 
     private WorkflowStatus statusOf(Run<P> run) {
-        return WorkflowStatus.of(run.progress(), isUnknown(run.progress()));
+        Progress at = run.progress();
+        boolean isUnknown = isUnknown(at);
+        String reason = isUnknown ? Saga.missing(at.step()) : at.trouble().isEmpty() ? at.undoBecause() : at.trouble();
+        WorkflowStatus.Phase phase = isUnknown || at.isStuck()
+                ? WorkflowStatus.Phase.STUCK
+                : WorkflowStatus.Phase.valueOf(at.phase().name());
+        if (phase == WorkflowStatus.Phase.RUNNING && !at.undoBecause().isEmpty()) {
+            phase = WorkflowStatus.Phase.UNDOING;
+        } else if (phase == WorkflowStatus.Phase.RUNNING
+                && (at.awaited() == Awaited.TIME || at.awaited() == Awaited.VALUE)) {
+            phase = WorkflowStatus.Phase.WAITING;
+        }
+        return new WorkflowStatus(phase, at.step(), Instant.ofEpochMilli(at.sinceMillis()), reason);
     }
 
     /** Whether it is at a step that this release does not have. */
@@ -588,11 +589,11 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private long millis() {
-        return workflow.now().toEpochMilli();
+        return host.now().toEpochMilli();
     }
 
     @SuppressWarnings("unchecked") // what is stored for a workflow is only made here
     private Run<P> run() {
-        return (Run<P>) workflow.behavior().state();
+        return (Run<P>) behavior.state();
     }
 }

@@ -1,9 +1,6 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.saga.Awaited;
-import dev.muster.sharding.saga.Progress;
-import dev.muster.sharding.saga.Saga;
 import java.time.Instant;
 
 /**
@@ -38,19 +35,5 @@ public record WorkflowStatus(Phase phase, String step, Instant since, String rea
     /** Whether nothing more will happen. */
     public boolean isOver() {
         return phase == Phase.DONE || phase == Phase.UNDONE;
-    }
-
-    /** What users see of a stored progress, at a step that this release may not know. */
-    static WorkflowStatus of(Progress at, boolean isUnknown) {
-        String reason = isUnknown ? Saga.missing(at.step()) : at.trouble().isEmpty() ? at.undoBecause() : at.trouble();
-        Phase phase = isUnknown || at.isStuck()
-                ? Phase.STUCK
-                : Phase.valueOf(at.phase().name());
-        if (phase == Phase.RUNNING && !at.undoBecause().isEmpty()) {
-            phase = Phase.UNDOING;
-        } else if (phase == Phase.RUNNING && (at.awaited() == Awaited.TIME || at.awaited() == Awaited.VALUE)) {
-            phase = Phase.WAITING;
-        }
-        return new WorkflowStatus(phase, at.step(), Instant.ofEpochMilli(at.sinceMillis()), reason);
     }
 }

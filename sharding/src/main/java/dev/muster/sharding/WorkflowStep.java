@@ -1,6 +1,5 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.saga.StepRule;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -16,25 +15,16 @@ public final class WorkflowStep<P, R> {
     private static final Duration MAX_PAUSE = Duration.ofMillis(Long.MAX_VALUE);
 
     private final String name;
-    /** The request that a {@code waitFor} step waits for; null for other steps. */
-    private final @Nullable Class<?> signal;
-
-    private final Function<? super P, WorkflowAction<R>> action;
-    private @Nullable Function<? super P, ? extends WorkflowAction<?>> undo;
-    private @Nullable BiFunction<? super P, ? super R, ? extends P> keep;
-    private int attempts = 10;
-    private Duration pause = Duration.ofSeconds(1);
-    private @Nullable Duration within;
+    private final StepDefinition<P, R> definition;
 
     WorkflowStep(String name, @Nullable Class<?> signal, Function<? super P, WorkflowAction<R>> action) {
         this.name = name;
-        this.signal = signal;
-        this.action = action;
+        this.definition = new StepDefinition<>(name, signal, plan -> unwrap("step", action.apply(plan)));
     }
 
     /** Says what undoes the step, when a later one is refused. Steps without this are passed over then. */
     public WorkflowStep<P, R> undo(Function<? super P, ? extends WorkflowAction<?>> what) {
-        undo = what;
+        definition.setUndo(what == null ? null : plan -> unwrap("undo", what.apply(plan)));
         return this;
     }
 
@@ -50,7 +40,7 @@ public final class WorkflowStep<P, R> {
      * @param into makes the new plan of the present one and the reply
      */
     public WorkflowStep<P, R> keep(BiFunction<? super P, ? super R, ? extends P> into) {
-        keep = into;
+        definition.setKeep(into);
         return this;
     }
 
@@ -66,8 +56,7 @@ public final class WorkflowStep<P, R> {
                     + "] must be tried at least once, with pauses of at least 1 ms, was retry(" + times + ", "
                     + firstPause + ")");
         }
-        attempts = times;
-        pause = firstPause.compareTo(MAX_PAUSE) < 0 ? firstPause : MAX_PAUSE;
+        definition.setRetry(times, firstPause.compareTo(MAX_PAUSE) < 0 ? firstPause : MAX_PAUSE);
         return this;
     }
 
@@ -81,58 +70,19 @@ public final class WorkflowStep<P, R> {
             throw new IllegalArgumentException(
                     "the step [" + name + "] must have some time, was within(" + limit + ")");
         }
-        within = limit;
+        definition.setWithin(limit);
         return this;
     }
 
-    String name() {
-        return name;
+    StepDefinition<P, R> definition() {
+        return definition;
     }
 
-    @Nullable
-    Class<?> signal() {
-        return signal;
-    }
-
-    boolean keeps() {
-        return keep != null;
-    }
-
-    StepRule rule() {
-        return new StepRule(name, undo != null, attempts, pause.toMillis());
-    }
-
-    @Nullable
-    Duration within() {
-        return within;
-    }
-
-    WorkflowAction.Kind act(P plan) {
-        return said("step", action.apply(plan));
-    }
-
-    WorkflowAction.Kind undo(P plan) {
-        return undo == null ? new WorkflowAction.Nothing() : said("undo", undo.apply(plan));
-    }
-
-    private WorkflowAction.Kind said(String method, @Nullable WorkflowAction<?> what) {
+    private StepAction unwrap(String method, @Nullable WorkflowAction<?> what) {
         if (what == null) {
             throw new IllegalStateException("the function of " + method + "(...) for [" + name
                     + "] returned null; where there is nothing to do, return nothing()");
         }
-        return what.kind();
-    }
-
-    @SuppressWarnings({"unchecked", "NullAway"}) // the value is what the action declares: R, null only for Void
-    P kept(P plan, @Nullable Object value) {
-        if (keep == null) {
-            return plan;
-        }
-        P next = keep.apply(plan, (R) value);
-        if (next == null) {
-            throw new IllegalStateException(
-                    "the function of keep(...) for [" + name + "] must return the new plan, returned null");
-        }
-        return next;
+        return what.action();
     }
 }

@@ -1,11 +1,25 @@
 package dev.muster.sharding.behavior;
 
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.request.EntityName;
 
 /** A reference to an entity, for messages to it that are stored before they are sent. */
 public interface Addressee {
+    /**
+     * Returns a reference as the receiver of stored messages.
+     *
+     * @throws IllegalArgumentException if Muster did not create the reference
+     */
+    static Addressee of(EntityRef<?> entity) {
+        if (entity instanceof Addressee addressee) {
+            return addressee;
+        }
+        throw new IllegalArgumentException("stored messages go to references that entity(...) has returned, not to a "
+                + entity.getClass().getName());
+    }
+
     /** Which entity. */
     EntityName name();
 

@@ -2,19 +2,21 @@ package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.PipeSink;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The boundary that contains whatever the user's code in {@code pipeBlocking} and {@code callBlocking} throws. */
-final class BlockingCall {
-    private BlockingCall() {}
+/** Helpers for the calls that feed a pipe, shared by entities and workflow steps. */
+final class PipeCalls {
+    private PipeCalls() {}
 
     /**
-     * Starts a call and passes its value or its failure to {@code onComplete}, once.
+     * Starts a blocking call and passes its value or its failure to {@code onComplete}, once. This is the boundary
+     * that contains whatever the user's code in {@code pipeBlocking} and {@code callBlocking} throws.
      *
      * @return an action that interrupts the call; if that prevents the call, {@code onComplete} never runs
      */
-    static <T> Runnable start(
+    public static <T> Runnable startBlocking(
             PipeSink pipe, Callable<T> call, BiConsumer<? super @Nullable T, @Nullable Throwable> onComplete) {
         try {
             return pipe.runBlocking(() -> {
@@ -31,5 +33,10 @@ final class BlockingCall {
             onComplete.accept(null, refused);
             return () -> {};
         }
+    }
+
+    /** Unwraps the {@link CompletionException} that a dependent stage adds to a failure. */
+    public static Throwable causeOf(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 }

@@ -1,0 +1,59 @@
+package dev.muster.sharding;
+
+import dev.muster.sharding.Sent.Kind;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A request that the entity under test has sent, and its pending answer. Tests see it as a {@link Sent}. */
+final class KitMessage {
+    private final Class<?> type;
+    private final String id;
+    private final Object request;
+    private final Kind kind;
+    private final CompletableFuture<@Nullable Object> answer = new CompletableFuture<>();
+
+    KitMessage(Class<?> type, String id, Object request, Kind kind) {
+        this.type = type;
+        this.id = id;
+        this.request = request;
+        this.kind = kind;
+    }
+
+    public Class<?> type() {
+        return type;
+    }
+
+    public String id() {
+        return id;
+    }
+
+    public Object request() {
+        return request;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    public CompletableFuture<@Nullable Object> answer() {
+        return answer;
+    }
+
+    void answer(@Nullable Object value, @Nullable EntityException failure) {
+        if (failure == null) {
+            answer.complete(value);
+        } else {
+            answer.completeExceptionally(failure);
+        }
+    }
+
+    /** Fails the request with a timeout, unless it has been answered. */
+    void expire(Duration timeout) {
+        answer.completeExceptionally(KitHost.askTimeout(
+                type.getSimpleName() + " [" + id + "]",
+                request.getClass().getSimpleName(),
+                timeout,
+                "the test did not answer"));
+    }
+}

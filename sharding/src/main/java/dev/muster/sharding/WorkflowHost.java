@@ -1,0 +1,34 @@
+package dev.muster.sharding;
+
+import dev.muster.sharding.saga.Run;
+import java.time.Instant;
+
+/**
+ * Gives the {@link WorkflowRunner} the parts of its {@link Workflow} that are not accessible outside the API package.
+ *
+ * <p>The request records stay nested in {@code Workflow}, because the codec resolves their type parameters through the
+ * enclosing class, and because its name is part of theirs in {@code AskTimeout} and in error messages.
+ */
+interface WorkflowHost<W extends Workflow<W, P>, P> {
+    Class<?> type();
+
+    EntityRef<W> self();
+
+    /** Returns the workflow's {@code now()}, which a subclass may override. */
+    Instant now();
+
+    /** Begins a write of the state. The current handler must return it as its effect. */
+    Persisted<Run<P>> save(Run<P> state);
+
+    /** Begins to erase the workflow. The current handler must return this as its effect. */
+    Persisted<Run<P>> erase();
+
+    /** Creates the request that is handled by {@link WorkflowRunner#due}. */
+    Request<W, Void> dueRequest(int turn);
+
+    /** Creates the request that is handled by {@link WorkflowRunner#late}. */
+    Request<W, Void> lateRequest(int turn);
+
+    /** Creates the request that is handled by {@link WorkflowRunner#returned}. */
+    Request<W, Void> returnedRequest(int turn, int failuresBefore, String failure, boolean isRefused);
+}
