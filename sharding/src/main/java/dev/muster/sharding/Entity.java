@@ -2,6 +2,7 @@ package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.behavior.PipeCalls;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.Turn;
 import dev.muster.sharding.threads.Drainable;

@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.testkit.KitHost;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

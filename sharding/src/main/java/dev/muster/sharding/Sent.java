@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.codec.RoundTrip;
+import dev.muster.sharding.testkit.KitMessage;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,5 +1,7 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.workflow.StepAction;
+
 /**
  * What a step of a {@link Workflow} does, as the step's function returns it: from {@link Workflow#ask}, {@link Workflow#call}, {@link Workflow#callBlocking}, {@link Workflow#pause},
  * {@link Workflow#nothing} or {@link Workflow#refuse}.

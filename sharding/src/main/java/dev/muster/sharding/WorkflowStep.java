@@ -1,5 +1,7 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.workflow.StepAction;
+import dev.muster.sharding.workflow.StepDefinition;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import java.util.function.Function;

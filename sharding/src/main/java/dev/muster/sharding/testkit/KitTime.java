@@ -1,5 +1,6 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.EntityKit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -1,6 +1,8 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.codec.RoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.request.Answer;

@@ -1,5 +1,17 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Sent;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
@@ -32,7 +44,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts one entity for an {@link EntityKit}, as a node does for a cluster. Not thread safe. */
-final class KitHost<E extends Entity<E>> implements References {
+public final class KitHost<E extends Entity<E>> implements References {
     private final Supplier<E> factory;
     private final Function<E, EntityBehavior> behaviorOf;
     private final Consumer<KitMessage> onSent;

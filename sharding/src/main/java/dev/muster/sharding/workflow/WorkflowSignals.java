@@ -1,5 +1,7 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.delivery.LedgerEntry.Reminder;
 import dev.muster.sharding.delivery.Reminders;

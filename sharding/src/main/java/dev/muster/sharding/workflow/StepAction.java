@@ -1,5 +1,6 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.WorkflowAction;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.Awaited;
@@ -7,7 +8,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /** The action that a step function returned. Users see it as a {@link WorkflowAction}. */
-sealed interface StepAction {
+public sealed interface StepAction {
     /** Returns what the workflow waits for once it has started this action. */
     default Awaited awaited() {
         if (this instanceof Ask) {

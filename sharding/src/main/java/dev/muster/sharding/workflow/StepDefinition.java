@@ -1,5 +1,6 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.WorkflowStep;
 import dev.muster.sharding.saga.StepRule;
 import java.time.Duration;
 import java.util.function.BiFunction;
@@ -7,7 +8,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The functions and options of one step. The workflow's constructor sets them through {@link WorkflowStep}, which validates them. */
-final class StepDefinition<P, R> {
+public final class StepDefinition<P, R> {
     private final String name;
     /** The request that a {@code waitFor} step waits for; null for other steps. */
     private final @Nullable Class<?> signal;

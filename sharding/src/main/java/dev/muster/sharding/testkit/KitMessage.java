@@ -1,12 +1,14 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.Sent;
 import dev.muster.sharding.Sent.Kind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A request that the entity under test has sent, and its pending answer. Tests see it as a {@link Sent}. */
-final class KitMessage {
+public final class KitMessage {
     private final Class<?> type;
     private final String id;
     private final Object request;

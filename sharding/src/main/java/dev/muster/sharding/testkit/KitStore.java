@@ -1,5 +1,6 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;

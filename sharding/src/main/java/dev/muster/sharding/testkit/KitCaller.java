@@ -1,5 +1,6 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.EntityException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 

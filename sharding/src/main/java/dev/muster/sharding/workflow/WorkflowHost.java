@@ -1,5 +1,9 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.saga.Run;
 import java.time.Instant;
 
@@ -9,7 +13,7 @@ import java.time.Instant;
  * <p>The request records stay nested in {@code Workflow}, because the codec resolves their type parameters through the
  * enclosing class, and because its name is part of theirs in {@code AskTimeout} and in error messages.
  */
-interface WorkflowHost<W extends Workflow<W, P>, P> {
+public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Class<?> type();
 
     EntityRef<W> self();

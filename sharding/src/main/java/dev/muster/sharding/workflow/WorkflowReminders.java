@@ -1,10 +1,13 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.StepAction.Call;
-import dev.muster.sharding.StepAction.Pause;
-import dev.muster.sharding.StepAction.Receive;
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.saga.Awaited;
 import dev.muster.sharding.saga.Progress;
+import dev.muster.sharding.workflow.StepAction.Call;
+import dev.muster.sharding.workflow.StepAction.Pause;
+import dev.muster.sharding.workflow.StepAction.Receive;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,7 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.entity.PassivationLimits;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;

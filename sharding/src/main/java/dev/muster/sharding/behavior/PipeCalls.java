@@ -1,13 +1,13 @@
-package dev.muster.sharding;
+package dev.muster.sharding.behavior;
 
-import dev.muster.sharding.behavior.PipeSink;
+import dev.muster.sharding.Overloaded;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Helpers for the calls that feed a pipe, shared by entities and workflow steps. */
-final class PipeCalls {
+public final class PipeCalls {
     private PipeCalls() {}
 
     /**

@@ -1,13 +1,15 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.StepAction.Thrown;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.Phase;
 import dev.muster.sharding.saga.Run;
+import dev.muster.sharding.workflow.StepAction.Thrown;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

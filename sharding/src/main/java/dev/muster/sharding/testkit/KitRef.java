@@ -1,5 +1,10 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.OnceRef;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.Sent.Kind;
 import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.behavior.EntityBehavior;

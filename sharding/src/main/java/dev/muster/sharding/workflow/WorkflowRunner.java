@@ -1,13 +1,13 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.StepAction.Ask;
-import dev.muster.sharding.StepAction.Call;
-import dev.muster.sharding.StepAction.Nothing;
-import dev.muster.sharding.StepAction.Receive;
-import dev.muster.sharding.StepAction.Refuse;
-import dev.muster.sharding.StepAction.Thrown;
-import dev.muster.sharding.WorkflowCode.Kept;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.LateReplies;
@@ -29,6 +29,13 @@ import dev.muster.sharding.saga.Progress;
 import dev.muster.sharding.saga.Run;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.StepRule;
+import dev.muster.sharding.workflow.StepAction.Ask;
+import dev.muster.sharding.workflow.StepAction.Call;
+import dev.muster.sharding.workflow.StepAction.Nothing;
+import dev.muster.sharding.workflow.StepAction.Receive;
+import dev.muster.sharding.workflow.StepAction.Refuse;
+import dev.muster.sharding.workflow.StepAction.Thrown;
+import dev.muster.sharding.workflow.WorkflowCode.Kept;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -52,7 +59,7 @@ import org.slf4j.Logger;
  * <p>The workflow sends itself {@link Workflow#retry} when there is something to look at. Unlike {@code Due}, that request is
  * harmless if it arrives late or twice. Not thread safe: the workflow owns it.
  */
-final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers {
+public final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     /** How long a workflow whose step is missing stays listed after it was last active. */
@@ -585,7 +592,7 @@ final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers
     }
 
     private List<StepRule> rules() {
-        return steps.values().stream().map(WorkflowStep::rule).toList();
+        return steps.values().stream().map(StepDefinition::rule).toList();
     }
 
     private long millis() {

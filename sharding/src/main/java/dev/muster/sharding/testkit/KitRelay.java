@@ -1,5 +1,9 @@
-package dev.muster.sharding;
+package dev.muster.sharding.testkit;
 
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Sent;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.codec.Encoded;

@@ -1,5 +1,9 @@
-package dev.muster.sharding;
+package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.BlockingService;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.behavior.PipeCalls;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.StepResults;
 import dev.muster.sharding.behavior.StepResults.Result;
@@ -18,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the service answers or the workflow abandons the attempt. If an abandoned attempt still succeeds or is refused, its
  * result counts as long as the step has no other. Thread safe.
  */
-final class WorkflowAttempt {
+public final class WorkflowAttempt {
     private final WorkflowHost<?, ?> host;
     private final String key;
     private final Progress at;
