@@ -24,7 +24,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Brings both stores; muster-sqlite and muster-cassandra bring one, and muster-core none. -->
+    <!-- Includes the drivers of both stores. muster-sqlite and muster-cassandra include one, muster-core none. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
@@ -62,7 +62,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.5.1</version>
         <configuration>
-          <!-- Or a second build would pack the libraries into a jar that has them already. -->
+          <!-- Without this, a second build would shade the libraries into the already shaded jar. -->
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>
@@ -78,14 +78,14 @@
             <configuration>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <transformers>
-                <!-- Each library has its default settings in files of these names. -->
+                <!-- Several libraries keep their default settings in files with these names, so merge them. -->
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                   <resource>reference.conf</resource>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                   <resource>version.conf</resource>
                 </transformer>
-                <!-- And its licence in one of these. -->
+                <!-- Merge their licenses and notices, too. -->
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                   <resource>META-INF/LICENSE</resource>
                 </transformer>

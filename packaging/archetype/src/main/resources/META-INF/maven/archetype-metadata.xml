@@ -19,7 +19,7 @@
     </fileSet>
   </fileSets>
   <requiredProperties>
-    <!-- Maven leaves a file .gitignore out of a jar. -->
+    <!-- Maven excludes files named .gitignore from jars, so the template is named __dot__gitignore. -->
     <requiredProperty key="dot">
       <defaultValue>.</defaultValue>
     </requiredProperty>

@@ -3,16 +3,16 @@ package ${package};
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** A number that only grows. Each id has its own, which lives on one node of the cluster. */
+/** An event-sourced counter. The cluster runs one instance for each id, on one of its nodes. */
 public final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
-    /** What a counter can be asked. */
+    /** The requests that a counter handles. {@code R} is the type of the reply. */
     public sealed interface Command<R> extends Request<Counter, R> permits Add, Get {}
 
     public record Add(long by) implements Command<Long> {}
 
     public record Get() implements Command<Long> {}
 
-    /** What is stored. */
+    /** The event that is stored for each addition. */
     public record Added(long by) {}
 
     public Counter() {

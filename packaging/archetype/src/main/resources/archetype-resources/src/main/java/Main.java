@@ -4,7 +4,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
 
-/** One node. Its settings come from MUSTER_ variables or from application.conf. */
+/** Starts one node, configured by {@code MUSTER_*} environment variables or {@code application.conf}. */
 public final class Main {
     private Main() {}
 

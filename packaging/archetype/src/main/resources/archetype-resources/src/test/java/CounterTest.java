@@ -9,7 +9,7 @@ class CounterTest {
     private final EntityKit<Counter> kit = EntityKit.of(Counter::new, "visits");
 
     @Test
-    void what_was_added_is_there_after_a_restart() {
+    void keeps_its_total_across_a_restart() {
         kit.ask(new Counter.Add(3));
         kit.restart();
 
@@ -17,7 +17,7 @@ class CounterTest {
     }
 
     @Test
-    void it_does_not_count_down() {
+    void a_negative_addition_leaves_the_total_unchanged() {
         kit.ask(new Counter.Add(-1));
 
         assertEquals(0L, kit.state());
