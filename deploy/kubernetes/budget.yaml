@@ -1,4 +1,4 @@
-# While machines are drained, more than half of the nodes stay.
+# Keeps a majority of the nodes running while machines are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,5 @@
-# By which nodes find each other. It lists those that are not ready, too: none is ready before it has found the others.
+# The headless service for node discovery. It must list pods that are not ready, because a node becomes ready only
+# after it has found the others.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +14,7 @@ spec:
       port: 7355
       targetPort: muster
 ---
-# By which clients reach a node that is ready.
+# The service for clients. It routes to ready nodes only.
 apiVersion: v1
 kind: Service
 metadata:

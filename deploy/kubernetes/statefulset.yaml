@@ -1,4 +1,5 @@
-# Three nodes of the cluster "shop". Replace the name, the image and Cassandra's address; docs/operations/deployment.md has the rest.
+# Runs three nodes of the cluster "shop". Replace the name, the image and the Cassandra contact points.
+# See docs/operations/deployment.md for the remaining steps.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,12 +7,13 @@ metadata:
 spec:
   serviceName: shop-nodes
   replicas: 3
-  # A node is ready only once it has found the others, so none may wait for its predecessor.
+  # A node becomes ready only after it has found the others, so all pods must start at the same time.
   podManagementPolicy: Parallel
   # An update replaces one pod at a time and waits until the new one is ready, so two of three always serve.
   updateStrategy:
     type: RollingUpdate
-  # An extra pause between pods. With Parallel, Kubernetes honors it only from 1.34 on; the hand-off does not depend on it.
+  # An extra pause between pods. With Parallel, Kubernetes honors it only in 1.34 and later.
+  # The hand-off does not depend on it.
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -21,9 +23,9 @@ spec:
       labels:
         app.kubernetes.io/name: shop
     spec:
-      # The pause before SIGTERM, and the 90 s that a node may need to hand its entities over.
+      # Covers the preStop pause plus the 90 s allowed for a graceful shutdown.
       terminationGracePeriodSeconds: 100
-      # Or a service called muster would set MUSTER_PORT=tcp://... and the like in this pod.
+      # Otherwise, a service named muster would inject variables such as MUSTER_PORT=tcp://... into this pod.
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -33,7 +35,7 @@ spec:
         fsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
-      # A machine that is lost with two of three nodes stops the third, too.
+      # Spread the pods, because losing a machine with two of the three nodes also stops the third.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -73,11 +75,11 @@ spec:
               value: dns
             - name: MUSTER_DISCOVERY_DNS_NAME
               value: shop-nodes
-            # More than half of the replicas.
+            # Must be more than half of the replicas.
             - name: MUSTER_INITIAL_NODES
               value: "2"
-            # Longer than the 5 min that the kubelet may wait before a restart. Otherwise, pods that are out of step after an
-            # outage could each give up before the next one starts.
+            # Must exceed the kubelet's longest restart backoff of 5 min. Otherwise, pods that restart at different
+            # times after an outage could each give up before the next one starts.
             - name: MUSTER_JOIN_TIMEOUT
               value: 10m
 
@@ -91,7 +93,7 @@ spec:
                   name: shop-tls
                   key: password
 
-            # Probes come by the pod's address, kubectl port-forward by loopback, and clients by the name of the service.
+            # Probes connect to the pod's IP address, kubectl port-forward to loopback, and clients to the service name.
             - name: MUSTER_WEB_HOST
               value: 0.0.0.0
             - name: MUSTER_WEB_INSECURE
@@ -113,7 +115,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 90
-          # Never /ready: a node that has lost the store or the others is not mended by being killed.
+          # Do not use /ready here. Restarting a node does not help when its store or its peers are unreachable.
           livenessProbe:
             httpGet:
               path: /live
@@ -128,12 +130,12 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
-          # A service goes on sending requests for a moment after a pod was told to end.
+          # Delay SIGTERM, because a service keeps routing requests to a terminating pod for a moment.
           lifecycle:
             preStop:
               sleep:
                 seconds: 5
-          # No limit on the processor: a node that is throttled for seconds loses its lease.
+          # There is no CPU limit, because a node that is throttled for a few seconds loses its lease.
           resources:
             requests:
               cpu: "1"
@@ -145,7 +147,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # Without subPath, under which a file would not follow its secret.
+          # Do not use subPath. Kubernetes would not update the files when the secret changes.
           volumeMounts:
             - name: tls
               mountPath: /etc/muster/tls

@@ -1,9 +1,9 @@
-# What differs in statefulset.yaml for a Spring Boot service with Actuator. The service "shop" then leads to the application, and
-# Muster's pages are at the management port, to which no service leads.
+# Patches statefulset.yaml for a Spring Boot service with Actuator. The service "shop" then routes to the application.
+# Muster's pages move to the management port, which no service exposes.
 spec:
   template:
     spec:
-      # Boot gives its requests 30 s before the node begins to leave.
+      # Spring Boot gives requests in progress 30 s to finish before the node begins to leave.
       terminationGracePeriodSeconds: 130
       containers:
         - name: node
@@ -22,7 +22,7 @@ spec:
             # Lets muster ctl find the pages under kubectl exec.
             - name: MUSTERCTL_URL
               value: http://127.0.0.1:8081
-          # Boot listens only after the node has joined, so the probe allows for MUSTER_JOIN_TIMEOUT and 3 min more.
+          # Spring Boot listens only after the node has joined, so the probe allows MUSTER_JOIN_TIMEOUT plus 3 min.
           startupProbe:
             httpGet:
               path: /actuator/health/liveness
