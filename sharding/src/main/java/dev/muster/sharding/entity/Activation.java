@@ -1,13 +1,20 @@
 package dev.muster.sharding.entity;
 
+import static dev.muster.sharding.observation.Step.Result.SUCCESS;
+
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.MustWait;
+import dev.muster.sharding.delivery.Agenda;
 import dev.muster.sharding.delivery.AgendaActor;
-import dev.muster.sharding.entity.Lifecycle.State;
+import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.request.SendKey;
+import dev.muster.sharding.request.SettledKey;
 import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;
+import dev.muster.sharding.storage.Storage;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -17,41 +24,61 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One entity on its owner, with its mailbox. It is no actor, which is why it costs little. It takes messages while the entity is in
- * memory; what else becomes of the entity is up to the {@link Lifecycle} of its shard.
+ * The mailbox and lifecycle of one entity on the node that owns it. An activation is not an actor, which keeps it small:
+ * it is a {@link Worker} that runs on the entity executor while it has messages, on one thread at a time.
  *
- * <p>Messages that come while it reads or writes wait in a bounded {@code Stash}. When the entity is absent and no message has come, the mailbox
- * closes, and the next request makes another activation. So there is never more than one, and an entity that is not in memory needs none.
+ * <p>An activation outlives the {@link EntityInstance} that holds the user's object. When a handler fails, the instance
+ * is discarded and a new one recovers from storage, while the queued messages stay here. When the entity is absent and
+ * the mailbox is empty, the mailbox closes and the next request creates another activation. An entity therefore never
+ * has two open activations, and needs none while it is not in memory.
  *
- * <p>The methods that any thread may call say so; the rest belongs to the thread that runs it.
+ * <pre>
+ *             request, wake-up               registered             recovered            persist, save
+ *   ABSENT ---------------------&gt; ENTERING -------------&gt; READING ------------&gt; PRESENT ---------------&gt; WRITING
+ *    ^  ^                            |                     |   ^                 | | | ^                   |  |
+ *    |  |                            |                     |   +-- handler fails-+ | | +----- written -----+  |
+ *    |  +---------- failed ----------+---------------------+                       | |                        |
+ *    |  +---------- passivated ----------------------------------------------------+ | erase                  |
+ *    |  +---------- erased or failed ---------------------------------- FORGETTING &lt;-+                        |
+ *    |  +---------- store failed -----------------------------------------------------------------------------+
+ *    |
+ *    +-- back-off over -- DOWN &lt;-- a start or restart has to wait for its back-off
+ * </pre>
+ *
+ * <p>Only remembered entities pass through ENTERING, where they are added to the shard's list, and an entity without
+ * storage skips READING. A write that the store refuses restarts the entity, like a failed handler.
+ *
+ * <p>Messages are handled only in PRESENT. While the entity waits for a store, they wait in a bounded {@link Stash}; in
+ * DOWN, requests are refused. A request that has to wait for stored messages blocks later asks and tells in a
+ * {@link Backlog}, while other inputs still run.
+ *
+ * <p>A wake-up and a query about a stored message only probe an absent entity: they read its ledger, and go from READING
+ * back to ABSENT unless it has work to do. So neither runs {@code onActivate} nor makes an erased entity remembered.
+ *
+ * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the activation.
  */
 public final class Activation extends Worker implements Resident, Storage.Client {
     private static final Logger LOG = OneLineLogger.of(Activation.class);
+    private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
 
     private final ShardHost shard;
     private final LocalEntities entities;
     private final String id;
-    State state = State.ABSENT;
+    private State state = State.ABSENT;
 
-    @Nullable
-    EntityInstance instance;
+    private @Nullable EntityInstance instance;
 
-    Storage storage = Storage.NONE;
+    private Storage storage = Storage.NONE;
 
-    @Nullable
-    EvictionEntry<Activation> entry;
+    private @Nullable EvictionEntry<Activation> entry;
 
-    @Nullable
-    Stash waiting;
+    private @Nullable Stash waiting;
     /** The asks and tells behind a request that has to wait; null if none does. */
-    @Nullable
-    Backlog backlog;
+    private @Nullable Backlog backlog;
     /** Null until the handler of a stored message has failed. */
-    @Nullable
-    FailedMessages failedMessages;
+    private @Nullable FailedMessages failedMessages;
     /** The command to leave memory that came while it was busy; carried out as soon as nothing waits. */
-    @Nullable
-    LifecycleCommand parting;
+    private @Nullable LifecycleCommand parting;
 
     /** Written by many threads without synchronization: {@link Passivation} can bear a value that is a little wrong. */
     private long lastUsedNanos;
@@ -61,13 +88,26 @@ public final class Activation extends Worker implements Resident, Storage.Client
     private int usesWhenTaken;
 
     /** It has failed, and handled nothing since. */
-    boolean hasFailed;
+    private boolean hasFailed;
 
     /** The entity is being read for a wake-up or an internal query, and is activated only if it turns out to have work. */
-    boolean isProbing;
+    private boolean isProbing;
+
+    private enum State {
+        ABSENT,
+        /** The entity is being added to the list of remembered entities. */
+        ENTERING,
+        READING,
+        PRESENT,
+        WRITING,
+        /** The entity's stored data is being erased. */
+        FORGETTING,
+        /** The entity is waiting for its restart back-off to end. */
+        DOWN
+    }
 
     /** It is time for something that it wants to be reminded of, or owes others. */
-    enum Wake {
+    private enum Wake {
         INSTANCE
     }
 
@@ -166,7 +206,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** It could not do what may be due. If the agenda had it come for that, it does so again after a while. */
-    void comesAgain() {
+    private void comesAgain() {
         shard.ownerActor().tell(new AgendaActor.Failed(id), ActorRef.noSender());
     }
 
@@ -211,7 +251,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** Returns the number of requests in the stash and the backlog. */
-    int waitingRequests() {
+    private int waitingRequests() {
         return (waiting == null ? 0 : waiting.requests()) + (backlog == null ? 0 : backlog.size());
     }
 
@@ -235,14 +275,14 @@ public final class Activation extends Worker implements Resident, Storage.Client
             }
         } catch (Throwable broken) { // else nobody would ever run it again
             LOG.error("[{}] could not take a message", label(), broken);
-            shard.lifecycle().end(this, broken);
+            end(broken);
         }
     }
 
-    void dispatch(Object message) {
+    private void dispatch(Object message) {
         ThreadProgress.beginInput(this);
         if (shard.isOver()) {
-            shard.lifecycle().end(this, new IllegalStateException("its shard has stopped"));
+            end(new IllegalStateException("its shard has stopped"));
             if (message instanceof Delivery delivery) {
                 entities.admission().undelivered(delivery);
             }
@@ -252,10 +292,10 @@ public final class Activation extends Worker implements Resident, Storage.Client
             go(listed);
         } else {
             switch (state) {
-                case ABSENT -> shard.lifecycle().begin(this, message);
+                case ABSENT -> begin(message);
                 case PRESENT -> handleInOrder(message);
                 case ENTERING, READING, WRITING, FORGETTING -> await(message);
-                case DOWN -> shard.lifecycle().stayDown(this, message);
+                case DOWN -> stayDown(message);
             }
         }
     }
@@ -271,17 +311,17 @@ public final class Activation extends Worker implements Resident, Storage.Client
             return;
         }
         if (state == State.ENTERING || state == State.READING) {
-            shard.lifecycle().comeNearer(this, report);
+            comeNearer(report);
         } else if (report.result() == Result.FAILED) {
-            shard.lifecycle().lost(this, report.reason());
+            lost(report.reason());
         } else if (state == State.FORGETTING) {
-            shard.lifecycle().erased(this);
+            erased();
         } else if (state == State.WRITING) {
             state = State.PRESENT;
             try {
                 written(report);
             } catch (EntityFailure failure) {
-                shard.lifecycle().startAgain(this, failure);
+                startAgain(failure);
             }
         }
         goOn();
@@ -311,7 +351,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** A failure that comes after this is not in a row with those before. */
-    void worked() {
+    private void worked() {
         if (hasFailed) {
             hasFailed = false;
             entities.backoffs().forget(id);
@@ -391,7 +431,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             } else if (message == Wake.INSTANCE) {
                 comesAgain(); // when its node has a lease
             } else if (message == LifecycleCommand.LEAVE || message == LifecycleCommand.MAKE_ROOM) {
-                shard.lifecycle().part(this, (LifecycleCommand) message);
+                part((LifecycleCommand) message);
             } else {
                 present().handle(message);
                 if (state == State.PRESENT) {
@@ -399,7 +439,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
                 }
             }
         } catch (EntityFailure failure) {
-            shard.lifecycle().startAgain(this, failure);
+            startAgain(failure);
         }
     }
 
@@ -415,6 +455,33 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     boolean isWriting() {
         return state == State.WRITING || state == State.FORGETTING;
+    }
+
+    boolean isPresent() {
+        return state == State.PRESENT;
+    }
+
+    /** Returns whether an instance is still the entity's current one. Thread safe; the result may be stale. */
+    boolean isCurrent(EntityInstance candidate) {
+        return instance == candidate;
+    }
+
+    /** Returns whether a request to erase the entity is waiting in the backlog. */
+    boolean isWaitingToErase() {
+        return backlog != null && backlog.isWaitingToErase();
+    }
+
+    /** Records that the handler of a stored message has failed. The record survives the restart. */
+    void recordFailedMessage(SendKey key) {
+        if (failedMessages == null) {
+            failedMessages = new FailedMessages();
+        }
+        failedMessages.add(key);
+    }
+
+    /** Returns false if a stored message has failed before and must not be tried again yet. */
+    boolean admitAttempt(SendKey key) {
+        return failedMessages == null || failedMessages.admit(key, System.nanoTime());
     }
 
     private void await(Object message) {
@@ -434,7 +501,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** Answers everybody who waits. */
-    void dismiss(Consumer<Delivery> answer) {
+    private void dismiss(Consumer<Delivery> answer) {
         Backlog blocked = backlog;
         backlog = null;
         if (blocked != null) {
@@ -447,7 +514,348 @@ public final class Activation extends Worker implements Resident, Storage.Client
         }
     }
 
-    EntityInstance present() {
+    /** Only a request brings an entity into memory, or {@link LifecycleCommand#COME} unless its shard is about to stop. */
+    private void begin(Object message) {
+        isProbing = message == Wake.INSTANCE || isQuery(message);
+        if (message instanceof Delivery delivery) {
+            Throwable failure = start(delivery.trace());
+            if (failure == null) {
+                dispatch(delivery);
+            } else {
+                entities.admission().notStarted(delivery, failure);
+            }
+        } else if (message == Wake.INSTANCE && !shard.isLeaving()) {
+            if (start(TraceContext.NONE) == null) {
+                dispatch(message);
+            }
+        } else if (message == LifecycleCommand.COME && !shard.isLeaving()) {
+            start(TraceContext.NONE);
+        } else if (message instanceof Piped) {
+            entities.tallies().undelivered.increment();
+        }
+    }
+
+    private static boolean isQuery(Object message) {
+        return message instanceof Delivery delivery && delivery.key() instanceof SettledKey;
+    }
+
+    private static boolean isRequestToActivate(Object message) {
+        return message == LifecycleCommand.COME || (message instanceof Delivery && !isQuery(message));
+    }
+
+    private boolean hasRequestToActivate() {
+        return backlog != null
+                || (waiting != null && waiting.anyMatch(Activation::isRequestToActivate));
+    }
+
+    private boolean isToBeRemembered() {
+        return shard.isRemembered() && !isProbing;
+    }
+
+    /** Starts the entity because of what has that trace context, or stays down; the failure if it failed at once. */
+    private @Nullable Throwable start(String trace) {
+        Failures failures = entities.backoffs().of(id);
+        long nowNanos = System.nanoTime();
+        if (!failures.isDue(nowNanos)) {
+            goDown(failures,
+                    nowNanos,
+                    isToBeRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
+            return null;
+        }
+        hasFailed = failures.inRow() > 0;
+        entry = entities.arrived(this);
+        if (!isToBeRemembered()) {
+            return restore(trace);
+        }
+        remember();
+        return null;
+    }
+
+    private void remember() {
+        state = State.ENTERING;
+        shard.ownerActor().tell(new RememberedEntitiesActor.Enter(this), ActorRef.noSender());
+    }
+
+    /** Begins a new instance with what is stored. */
+    private @Nullable Throwable restore(String trace) {
+        EntityInstance created;
+        try {
+            storage = entities.storageFor(this, shard.ownerActor());
+            created = new EntityInstance(this, entities, storage);
+        } catch (Throwable broken) { // whatever the user's constructor throws
+            return failed(broken);
+        }
+        instance = created;
+        if (storage == Storage.NONE) {
+            return activate();
+        }
+        state = State.READING;
+        created.recovers(trace);
+        if (created.mayAct()) {
+            storage.read(created);
+        } else {
+            tell(new Report(storage, Result.FAILED, new NotOwner("its node has no lease")));
+        }
+        return null;
+    }
+
+    /** It is on the list of remembered entities, or has read what is stored, or that has failed. */
+    private void comeNearer(Report report) {
+        if (report.result() != Result.DONE) {
+            dismissIfFailed(failed(report.reason()));
+        } else {
+            dismissIfFailed(state == State.ENTERING ? restore(TraceContext.NONE) : recovered());
+        }
+    }
+
+    private @Nullable Throwable recovered() {
+        MessageRelay relay = present().relay();
+        if (relay == null) {
+            shard.deliveryProgress().remove(id);
+        } else {
+            relay.recovered();
+        }
+        if (isProbing && !hasRequestToActivate() && (relay == null || !relay.hasWorkNow())) {
+            finishProbe();
+            return null;
+        }
+        if (isProbing && shard.isRemembered()) {
+            isProbing = false;
+            release();
+            remember();
+            return null;
+        }
+        return activate();
+    }
+
+    private void finishProbe() {
+        EntityInstance probed = present();
+        probed.unwatch(SUCCESS, null);
+        boolean wasWoken = waiting != null && waiting.anyMatch(Wake.INSTANCE::equals);
+        dismiss(probed::handle);
+        if (wasWoken && probed.mayAct()) {
+            probed.relaying().reminders().updateWakeup();
+        } else if (wasWoken) {
+            comesAgain();
+        }
+        leave();
+    }
+
+    private @Nullable Throwable activate() {
+        state = State.PRESENT;
+        isProbing = false;
+        Throwable failure = present().run(EntityBehavior::activate);
+        if (failure != null) {
+            return failed(failure);
+        }
+        if (backlog != null) {
+            backlog.unblock();
+        }
+        if (failedMessages != null) {
+            failedMessages.onRestarted(System.nanoTime());
+        }
+        MessageRelay relay = present().relay();
+        if (relay != null && relay.hasWorkNow()) {
+            wake();
+        }
+        return null;
+    }
+
+    /** It could not start. A remembered entity tries again by itself, others with the next request. */
+    private Throwable failed(Throwable cause) {
+        isProbing &= !hasRequestToActivate();
+        if (hasFailed || cause instanceof NotOwner) {
+            LOG.warn("{} could not start: [{}]", label(), cause.toString());
+        } else { // the stack is worth its lines once
+            LOG.warn("{} could not start", label(), cause);
+        }
+        if (cause instanceof NotOwner && !isToBeRemembered()) {
+            comesAgain();
+            leave(); // that was no failure of the entity's
+        } else {
+            giveUp();
+        }
+        return cause;
+    }
+
+    private void dismissIfFailed(@Nullable Throwable failure) {
+        if (failure != null) {
+            dismiss(waiter -> entities.admission().notStarted(waiter, failure));
+        }
+    }
+
+    /** It is not known what is stored, and this node may not be the owner any more: the entity leaves memory. */
+    private void lost(Throwable cause) {
+        String store = storage == Storage.NONE ? "the list of remembered entities" : storage.name();
+        LOG.warn("[{}] leaves memory: {} failed: [{}]", label(), store, cause.toString());
+        if (isWriting()) {
+            present().writeFailed(store + " failed the write", cause);
+        }
+        giveUp();
+        dismiss(entities.admission()::undelivered);
+    }
+
+    private void giveUp() {
+        long nowNanos = System.nanoTime();
+        Failures failures = entities.backoffs().failed(id, nowNanos);
+        comesAgain();
+        leave();
+        if (isToBeRemembered() && !shard.isLeaving()) {
+            goDown(failures, nowNanos, LifecycleCommand.COME);
+        }
+    }
+
+    /**
+     * Restarts a failed entity from its stored state, at once or after a back-off. A stored message, reply handler or
+     * reminder backs off by itself, so its failure does not keep the entity from serving everything else.
+     */
+    private void startAgain(EntityFailure failure) {
+        LOG.warn("{}", failure.getMessage(), failure.getCause());
+        if (present().isHandlingStoredWork) {
+            comesAgain();
+            release();
+            dismissIfFailed(restore(TraceContext.NONE));
+            return;
+        }
+        long nowNanos = System.nanoTime();
+        Failures failures = entities.backoffs().failed(id, nowNanos);
+        hasFailed = true;
+        comesAgain();
+        if (failures.isDue(nowNanos)) {
+            release();
+            dismissIfFailed(restore(TraceContext.NONE));
+        } else {
+            leave();
+            if (!shard.isLeaving()) {
+                goDown(failures, nowNanos, LifecycleCommand.COME);
+            }
+            dismiss(entities.admission()::down);
+        }
+    }
+
+    /** Stays down for as long as its failures demand, and then gets the command {@code then}. */
+    private void goDown(Failures failures, long nowNanos, LifecycleCommand then) {
+        state = State.DOWN;
+        later(Duration.ofNanos(Math.max(1, failures.startsAtNanos() - nowNanos)), then);
+    }
+
+    private void stayDown(Object message) {
+        if (message instanceof Delivery delivery) {
+            entities.admission().down(delivery);
+        } else if (message == Wake.INSTANCE) {
+            comesAgain();
+        } else if (message instanceof LifecycleCommand) {
+            state = State.ABSENT;
+            begin(message);
+        }
+    }
+
+    /** Nothing is stored any more; then it must not come back by itself, either. */
+    private void erased() {
+        if (storage != Storage.NONE && shard.isRemembered()) {
+            storage.close();
+            storage = Storage.NONE;
+            shard.ownerActor().tell(new RememberedEntitiesActor.Forget(this), ActorRef.noSender());
+            return;
+        }
+        try {
+            present().forgotten();
+        } catch (EntityFailure failure) { // its caller knows
+            LOG.warn(
+                    "[{}] was erased, but its thenReply or thenRun function failed",
+                    label(),
+                    failure.getCause());
+        }
+        next(Agenda.NEVER);
+        worked();
+        makeWay();
+    }
+
+    /** Those who wait, if any, find the entity as it was at first. */
+    private void makeWay() {
+        LifecycleCommand command = parting;
+        leave();
+        shard.deliveryProgress().remove(id);
+        if (waitingRequests() == 0) {
+            waiting = null;
+            backlog = null;
+            return;
+        }
+        if (backlog != null && backlog.isFinished()) {
+            backlog = null;
+        }
+        isProbing = !hasRequestToActivate();
+        parting = command;
+        dismissIfFailed(start(TraceContext.NONE));
+    }
+
+    /** Leaves memory in good order. */
+    private void part(LifecycleCommand command) {
+        parting = null;
+        if (command == LifecycleCommand.MAKE_ROOM && entry != null && entities.takesBack(entry)) {
+            return;
+        }
+        if (command == LifecycleCommand.LEAVE && !present().behavior().drain() && !isPastStopDeadline()) {
+            later(DRAIN_POLL_INTERVAL, command);
+            return;
+        }
+        parting = command;
+        if (backlog != null) { // It leaves once the backlog is empty.
+            backlog.close(System.nanoTime());
+            return;
+        }
+        MessageRelay relay = present().relay();
+        if (relay != null && relay.settles()) { // it leaves once that is written
+            return;
+        }
+        parting = null;
+        if (relay != null) {
+            relay.reminders().beforePassivation();
+        }
+        Throwable failure = present().run(EntityBehavior::passivate);
+        if (failure != null) {
+            LOG.warn("{} failed as it left memory", label(), failure);
+        }
+        shard.forget(this);
+        leave();
+    }
+
+    private boolean isPastStopDeadline() {
+        return shard.leavingNanos(System.nanoTime())
+                >= entities.hosting().settings().stopDeadline().toNanos();
+    }
+
+    /** Ends at once, whatever it did. */
+    private void end(Throwable cause) {
+        if (isWriting()) {
+            present().writeFailed("it ended while it wrote", cause);
+        }
+        leave();
+        dismiss(entities.admission()::undelivered);
+    }
+
+    /** Leaves memory. Another instance may come in its place. */
+    private void leave() {
+        release();
+        state = State.ABSENT;
+        parting = null;
+        EvictionEntry<Activation> left = entry;
+        entry = null;
+        if (left != null) {
+            entities.left(left);
+        }
+    }
+
+    private void release() {
+        if (instance != null) {
+            instance.close();
+        }
+        instance = null;
+        storage.close();
+        storage = Storage.NONE;
+    }
+
+    private EntityInstance present() {
         if (instance == null) {
             throw new AssertionError(label() + " is " + state + " without an instance");
         }

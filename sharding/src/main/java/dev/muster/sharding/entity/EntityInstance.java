@@ -137,14 +137,13 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     private boolean admitMessage(Delivery delivery, SendKey key) {
         Outbox outbox = keeping().outbox();
         // With unanswered messages of its own, the entity could be blocking the receiver that it is waiting for.
-        if (activation.backlog != null
-                && activation.backlog.isWaitingToErase()
+        if (activation.isWaitingToErase()
                 && (outbox == null || outbox.unanswered() == 0)) {
             keeping().putDown();
             delivery.replyTo().notYet(delivery, delivery.label() + " is about to be erased");
             return false;
         }
-        if (activation.failedMessages != null && !activation.failedMessages.admit(key, System.nanoTime())) {
+        if (!activation.admitAttempt(key)) {
             keeping().putDown();
             delivery.replyTo()
                     .fail(
@@ -375,10 +374,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     private void backOff(Throwable cause) {
         if (message instanceof Delivery delivery && delivery.key() instanceof SendKey key) {
-            if (activation.failedMessages == null) {
-                activation.failedMessages = new FailedMessages();
-            }
-            activation.failedMessages.add(key);
+            activation.recordFailedMessage(key);
         }
         if (relay != null) {
             relay.backOff(message, cause);

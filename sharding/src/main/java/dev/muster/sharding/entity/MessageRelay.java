@@ -82,7 +82,7 @@ final class MessageRelay {
                 ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2));
         this.reminders = new ReminderRunner(instance, activation, hosting, keeper);
         this.self = new EntityName(hosting.typeName(), activation.entityId());
-        this.isRecovered = activation.state == Lifecycle.State.PRESENT;
+        this.isRecovered = activation.isPresent();
     }
 
     /** What the entity remembers beside its state. */

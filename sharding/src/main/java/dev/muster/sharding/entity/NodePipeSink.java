@@ -49,7 +49,7 @@ record NodePipeSink(
 
     @Override
     public boolean isInstanceStopped() {
-        return activation.instance != instance;
+        return !activation.isCurrent(instance);
     }
 
     private void runInSpan(Runnable work) {

@@ -20,7 +20,6 @@ import org.apache.pekko.actor.NoSerializationVerificationNeeded;
  */
 public final class ShardHost {
     private final LocalEntities entities;
-    private final Lifecycle lifecycle;
     private final DeliveryProgress deliveryProgress;
     private final long epoch;
     private final ActorRef ownerActor;
@@ -38,7 +37,6 @@ public final class ShardHost {
     /** For a shard whose owner actor has started the ownership epoch {@code epoch}. */
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
-        this.lifecycle = new Lifecycle(this, entities);
         this.deliveryProgress = new DeliveryProgress(entities.tallies().unansweredMessages);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
@@ -51,10 +49,6 @@ public final class ShardHost {
 
     LocalEntities entities() {
         return entities;
-    }
-
-    Lifecycle lifecycle() {
-        return lifecycle;
     }
 
     DeliveryProgress deliveryProgress() {
