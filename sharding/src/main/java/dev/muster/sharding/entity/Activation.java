@@ -12,9 +12,9 @@ import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.request.Delivery;
 import dev.muster.sharding.request.SendKey;
 import dev.muster.sharding.request.SettledKey;
+import dev.muster.sharding.storage.Storage;
 import dev.muster.sharding.storage.Storage.Report;
 import dev.muster.sharding.storage.Storage.Result;
-import dev.muster.sharding.storage.Storage;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -173,7 +173,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     /** An answer may run user code, so another thread gives it: the caller is inside the shard's gate, and a hand-off waits until it has left. */
     private void refuse(Delivery delivery) {
-        Runnable refusal = () -> entities.admission().overloaded(delivery, entities.mostWaiting());
+        Runnable refusal = () -> entities.refusals().overloaded(delivery, entities.mostWaiting());
         if (delivery.replyTo().isTold()) {
             refusal.run();
         } else {
@@ -284,7 +284,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         if (shard.isOver()) {
             end(new IllegalStateException("its shard has stopped"));
             if (message instanceof Delivery delivery) {
-                entities.admission().undelivered(delivery);
+                entities.refusals().undelivered(delivery);
             }
         } else if (message instanceof Report report) {
             heed(report);
@@ -396,7 +396,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             handle(message);
         } else if (message instanceof Delivery delivery && delivery.isFromCaller()) {
             if (!backlog.add(delivery, System.nanoTime())) {
-                entities.admission().overloaded(delivery, backlog.size());
+                entities.refusals().overloaded(delivery, backlog.size());
             }
         } else if (message == backlog) {
             backlog.tick(System.nanoTime());
@@ -416,7 +416,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             backlog = new Backlog(
                     entities.hosting().settings().askTimeout(),
                     entities.mostWaiting(),
-                    entities.admission()::expired,
+                    entities.refusals()::expired,
                     nowNanos);
             backlog.add(delivery, nowNanos);
             later(Backlog.TICK, backlog); // The backlog is its own tick message, so stale ticks are ignored.
@@ -427,13 +427,13 @@ public final class Activation extends Worker implements Resident, Storage.Client
     private void handle(Object message) {
         try {
             if (message == Wake.INSTANCE && present().mayAct()) {
-                present().relaying().wake();
+                entities.inputs().wake(present());
             } else if (message == Wake.INSTANCE) {
                 comesAgain(); // when its node has a lease
             } else if (message == LifecycleCommand.LEAVE || message == LifecycleCommand.MAKE_ROOM) {
                 part((LifecycleCommand) message);
             } else {
-                present().handle(message);
+                entities.inputs().dispatch(present(), message);
                 if (state == State.PRESENT) {
                     worked();
                 }
@@ -496,7 +496,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             waiting = new Stash();
         }
         if (!waiting.admit(message)) {
-            entities.admission().overloaded((Delivery) message, waiting.requests());
+            entities.refusals().overloaded((Delivery) message, waiting.requests());
         }
     }
 
@@ -522,7 +522,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             if (failure == null) {
                 dispatch(delivery);
             } else {
-                entities.admission().notStarted(delivery, failure);
+                entities.refusals().notStarted(delivery, failure);
             }
         } else if (message == Wake.INSTANCE && !shard.isLeaving()) {
             if (start(TraceContext.NONE) == null) {
@@ -544,8 +544,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     private boolean hasRequestToActivate() {
-        return backlog != null
-                || (waiting != null && waiting.anyMatch(Activation::isRequestToActivate));
+        return backlog != null || (waiting != null && waiting.anyMatch(Activation::isRequestToActivate));
     }
 
     private boolean isToBeRemembered() {
@@ -557,9 +556,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         Failures failures = entities.backoffs().of(id);
         long nowNanos = System.nanoTime();
         if (!failures.isDue(nowNanos)) {
-            goDown(failures,
-                    nowNanos,
-                    isToBeRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
+            goDown(failures, nowNanos, isToBeRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
             return null;
         }
         hasFailed = failures.inRow() > 0;
@@ -632,7 +629,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         EntityInstance probed = present();
         probed.unwatch(SUCCESS, null);
         boolean wasWoken = waiting != null && waiting.anyMatch(Wake.INSTANCE::equals);
-        dismiss(probed::handle);
+        dismiss(query -> entities.inputs().dispatch(probed, query));
         if (wasWoken && probed.mayAct()) {
             probed.relaying().reminders().updateWakeup();
         } else if (wasWoken) {
@@ -680,7 +677,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     private void dismissIfFailed(@Nullable Throwable failure) {
         if (failure != null) {
-            dismiss(waiter -> entities.admission().notStarted(waiter, failure));
+            dismiss(waiter -> entities.refusals().notStarted(waiter, failure));
         }
     }
 
@@ -692,7 +689,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             present().writeFailed(store + " failed the write", cause);
         }
         giveUp();
-        dismiss(entities.admission()::undelivered);
+        dismiss(entities.refusals()::undelivered);
     }
 
     private void giveUp() {
@@ -711,7 +708,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
      */
     private void startAgain(EntityFailure failure) {
         LOG.warn("{}", failure.getMessage(), failure.getCause());
-        if (present().isHandlingStoredWork) {
+        if (present().isHandlingStoredWork()) {
             comesAgain();
             release();
             dismissIfFailed(restore(TraceContext.NONE));
@@ -729,7 +726,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             if (!shard.isLeaving()) {
                 goDown(failures, nowNanos, LifecycleCommand.COME);
             }
-            dismiss(entities.admission()::down);
+            dismiss(entities.refusals()::down);
         }
     }
 
@@ -741,7 +738,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     private void stayDown(Object message) {
         if (message instanceof Delivery delivery) {
-            entities.admission().down(delivery);
+            entities.refusals().down(delivery);
         } else if (message == Wake.INSTANCE) {
             comesAgain();
         } else if (message instanceof LifecycleCommand) {
@@ -761,10 +758,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
         try {
             present().forgotten();
         } catch (EntityFailure failure) { // its caller knows
-            LOG.warn(
-                    "[{}] was erased, but its thenReply or thenRun function failed",
-                    label(),
-                    failure.getCause());
+            LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
         }
         next(Agenda.NEVER);
         worked();
@@ -804,12 +798,12 @@ public final class Activation extends Worker implements Resident, Storage.Client
             backlog.close(System.nanoTime());
             return;
         }
-        MessageRelay relay = present().relay();
-        if (relay != null && relay.settles()) { // it leaves once that is written
+        if (entities.inputs().storeDeliveryProgress(present())) { // it leaves once that is written
             return;
         }
         parting = null;
-        if (relay != null) {
+        MessageRelay relay = present().relay();
+        if (relay != null && present().mayAct()) {
             relay.reminders().beforePassivation();
         }
         Throwable failure = present().run(EntityBehavior::passivate);
@@ -831,7 +825,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
             present().writeFailed("it ended while it wrote", cause);
         }
         leave();
-        dismiss(entities.admission()::undelivered);
+        dismiss(entities.refusals()::undelivered);
     }
 
     /** Leaves memory. Another instance may come in its place. */

@@ -11,17 +11,14 @@ import dev.muster.sharding.behavior.PutOff;
 import dev.muster.sharding.codec.Encoded;
 import dev.muster.sharding.codec.NotYet;
 import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.delivery.Outbox;
 import dev.muster.sharding.entity.RunningTimers.Fired;
 import dev.muster.sharding.observation.Activity;
 import dev.muster.sharding.observation.Step.Result;
 import dev.muster.sharding.request.Delivery;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.SettledKey;
 import dev.muster.sharding.request.Verdict;
 import dev.muster.sharding.storage.Storage;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -29,9 +26,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One instance of an entity at work: feeds the behavior, carries out its outputs, answers. A failure of the
- * user's code leaves it as {@link EntityFailure}, after which the activation makes the entity start again; the message that caused it is
- * gone by then, so it cannot do so twice.
+ * One instance of an entity, from its recovery until it fails or is passivated. It holds the input being handled, carries
+ * out the behavior's outputs for that input, and answers the caller. A failure of user code is thrown as
+ * {@link EntityFailure}, and the activation then restarts the entity. The input that caused the failure has been
+ * discarded by then, so it cannot fail the entity twice.
+ *
+ * <p>Calls go in one direction. {@link InputDispatcher} decides which handler an input runs, and calls this class. This
+ * class calls the collaborators that own the state of each feature: {@link RunningTimers}, {@link MessageRelay},
+ * {@link PutOff} and {@link Watched}. They are created on first use, because most entities need none of them. They never
+ * run a handler themselves, but put an input into the activation's mailbox.
  *
  * <p>An entity does nothing while its node has no lease, as it may live elsewhere already: requests are refused, timers and pipes
  * wait. When the lease ends while it is at work, what it decides is void, and it starts again from what is stored; only what the journal
@@ -62,9 +65,9 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     /** What is to be answered later. */
     private @Nullable PutOff putOff;
     /** Nothing is left of the entity that this was. */
-    boolean isForgotten;
+    private boolean isForgotten;
     /** The latest input was a stored message, a reply to one or a reminder, which have their own back-off. */
-    boolean isHandlingStoredWork;
+    private boolean isHandlingStoredWork;
 
     EntityInstance(Activation activation, LocalEntities entities, Storage storage) {
         this.entities = entities;
@@ -105,13 +108,26 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     MessageRelay relaying() {
         if (relay == null) {
-            relay = new MessageRelay(this, activation, entities.hosting());
+            relay = new MessageRelay(activation, entities.hosting());
         }
         return relay;
     }
 
-    Watched watched() {
-        return watched;
+    @Nullable
+    RunningTimers timers() {
+        return timers;
+    }
+
+    Activation activation() {
+        return activation;
+    }
+
+    boolean isForgotten() {
+        return isForgotten;
+    }
+
+    boolean isHandlingStoredWork() {
+        return isHandlingStoredWork;
     }
 
     /** It begins to read what is stored, because of a request with a trace context. */
@@ -133,29 +149,8 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         }
     }
 
-    /** Returns whether a new stored message may be handled now. If not, its sender has been told to retry. */
-    private boolean admitMessage(Delivery delivery, SendKey key) {
-        Outbox outbox = keeping().outbox();
-        // With unanswered messages of its own, the entity could be blocking the receiver that it is waiting for.
-        if (activation.isWaitingToErase()
-                && (outbox == null || outbox.unanswered() == 0)) {
-            keeping().putDown();
-            delivery.replyTo().notYet(delivery, delivery.label() + " is about to be erased");
-            return false;
-        }
-        if (!activation.admitAttempt(key)) {
-            keeping().putDown();
-            delivery.replyTo()
-                    .fail(
-                            Verdict.OVERLOADED,
-                            delivery.label() + " has failed on this message before, and has just restarted");
-            return false;
-        }
-        return true;
-    }
-
     /** Returns whether the input being handled is an ask or a tell. */
-    boolean isHandlingCaller() {
+    private boolean isHandlingCaller() {
         return message instanceof Delivery delivery && delivery.isFromCaller();
     }
 
@@ -164,40 +159,14 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         return lease.isValid();
     }
 
-    /** Takes a request, or what the entity has sent itself; ignores anything else. */
-    void handle(Object next) {
-        if (next instanceof Delivery delivery) {
-            deliver(delivery);
-        } else if (next instanceof Fired fired) {
-            if (timers != null) {
-                timers.deliver(fired, this);
-            }
-        } else if (next instanceof Piped piped) {
-            piped.deliver(this, activation, entities.tallies());
-        } else if (relay != null && lease.isValid()) {
-            relay.handle(next);
-        } else if (relay != null) {
-            activation.later(Admission.PAUSE, next);
-        }
-    }
-
     /** Carries out what a message leads to that is no {@link Delivery}, so that nobody waits for it. */
     void react(Object inHand, List<Output> outputs) {
         message = inHand;
         carryOut(outputs);
     }
 
-    private void deliver(Delivery delivery) {
-        Object request = entities.admission().admit(delivery, this);
-        if (request == null) {
-            if (relay != null && delivery.key() instanceof SettledKey) {
-                relay.settles(); // The receiver may be waiting to be erased, and will ask again.
-            }
-            return;
-        }
-        if (delivery.key() instanceof SendKey key && !admitMessage(delivery, key)) {
-            return;
-        }
+    /** Runs the handler of an admitted request, and carries out its outputs. */
+    void handleRequest(Delivery delivery, Object request) {
         message = delivery;
         Activity activity = entities.observer().handle(activation.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
@@ -246,7 +215,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         entities.tallies().failedWrites.increment();
         unwatch(Result.FAILED, cause);
         backOff(cause);
-        answered().fail(Verdict.WRITE_FAILED, activation.label() + ": " + what + ": " + Admission.text(cause));
+        answered().fail(Verdict.WRITE_FAILED, activation.label() + ": " + what + ": " + Refusals.text(cause));
     }
 
     /** Whether a timer runs. May be read by any thread, which may be told what was. */
@@ -314,7 +283,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         entities.tallies().failures.increment();
         unwatch(Result.FAILED, failure);
         Verdict verdict = failure instanceof UnserializableMessage ? Verdict.UNSERIALIZABLE : Verdict.ENTITY_FAILED;
-        answered().fail(verdict, activation.label() + " failed: " + Admission.text(failure));
+        answered().fail(verdict, activation.label() + " failed: " + Refusals.text(failure));
     }
 
     @Override
@@ -340,12 +309,12 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     @Override
     public void schedule(Output.Schedule output) {
-        arm(new Fired(output.key(), output.request(), null), output.delay());
+        getOrCreateTimers().arm(new Fired(output.key(), output.request(), null), output.delay());
     }
 
     @Override
     public void repeat(Output.Repeat output) {
-        arm(new Fired(output.key(), output.request(), output.period()), output.period());
+        getOrCreateTimers().arm(new Fired(output.key(), output.request(), output.period()), output.period());
     }
 
     @Override
@@ -357,7 +326,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
 
     @Override
     public void pipe(Output.Pipe output) {
-        NodePipeSink.open(output, this, activation, entities);
+        new NodePipeSink(this, activation, entities, watched.pipes()).open(output);
     }
 
     @Override
@@ -365,11 +334,11 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         output.message().run();
     }
 
-    void arm(Fired fired, Duration delay) {
+    private RunningTimers getOrCreateTimers() {
         if (timers == null) {
             timers = new RunningTimers(activation);
         }
-        timers.arm(fired, delay);
+        return timers;
     }
 
     private void backOff(Throwable cause) {
@@ -401,7 +370,7 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         if (!lease.isValid()) {
             isHandlingStoredWork = false;
             unwatch(Result.REFUSED, null);
-            entities.admission().fenced(answered(), activation.label(), "what it did is void");
+            entities.refusals().fenced(answered(), activation.label(), "what it did is void");
             throw new EntityFailure(
                     activation, new IllegalStateException("its node lost its lease while it was at work"));
         }
@@ -414,14 +383,15 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     /** Encodes first what is to be written, so that nothing has been done when that is not possible. */
     private void perform(List<Output> outputs) {
         try {
-            write = WriteEncoding.of(outputs.get(outputs.size() - 1), entities.hosting(), this, storage);
+            write = WriteEncoding.of(
+                    outputs.get(outputs.size() - 1), entities.hosting(), storage, this, watched, isHandlingCaller());
             for (int index = 0; index < outputs.size(); index++) {
                 outputs.get(index).handledBy(this);
             }
         } catch (LedgerKeeper.AnswerFailed failed) {
             fail(new Output.Fail(failed.failure()));
         } catch (NotYet reason) {
-            Admission.postpone(withdraw(), reason, this, activation);
+            withdraw().awaitRollout(reason, relay);
         } catch (MustWait wait) {
             await(wait);
         } catch (Throwable thrown) { // Encoding runs user code, and so does starting a pipe.
@@ -447,17 +417,17 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
             perform(behavior.rejectOnce(activation.label()
                     + " cannot be erased, because its own stored messages are waiting for this erasure"));
         } else {
-            Admission.postpone(withdraw(), wait, this, activation);
+            withdraw().awaitMessages(wait, relaying());
         }
     }
 
-    /** Undoes the handling of the current input, and returns that input. */
-    private @Nullable Object withdraw() {
+    /** Undoes the handling of the current input, so that it can be tried again later. */
+    private InputRetry withdraw() {
         discardEffects();
         unwatch(Result.REFUSED, null);
         Object input = message;
         answered();
-        return input;
+        return new InputRetry(input, activation, behavior, timers);
     }
 
     private void discardEffects() {

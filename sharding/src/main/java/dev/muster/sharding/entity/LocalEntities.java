@@ -40,7 +40,8 @@ public final class LocalEntities {
     private final ShardingTallies tallies;
     private final int mostWaiting;
     private final Backoffs backoffs;
-    private final Admission admission;
+    private final Refusals refusals;
+    private final InputDispatcher inputs;
     private final Passivation<Activation> passivation;
     private final Semaphore wakes = new Semaphore(MOST_WOKEN);
     private final Set<ShardHost> leaving = ConcurrentHashMap.newKeySet();
@@ -60,7 +61,8 @@ public final class LocalEntities {
         this.tallies = ShardingTallies.of(system);
         this.mostWaiting = Math.max(MOST_WAITING, hosting.settings().heldMessages());
         this.backoffs = new Backoffs(hosting.settings().restartBackoff());
-        this.admission = new Admission(hosting, tallies, backoffs);
+        this.refusals = new Refusals(tallies, backoffs);
+        this.inputs = new InputDispatcher(hosting, tallies, refusals);
         this.passivation = new Passivation<>(PassivationLimits.of(hosting.settings()), coarseNanos);
     }
 
@@ -117,9 +119,12 @@ public final class LocalEntities {
         return wakes;
     }
 
-    /** Which requests an entity takes, and how the others are answered. */
-    Admission admission() {
-        return admission;
+    Refusals refusals() {
+        return refusals;
+    }
+
+    InputDispatcher inputs() {
+        return inputs;
     }
 
     /** The entities of a shard have been told to leave memory. */

@@ -2,12 +2,9 @@ package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestForgotten;
-import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.behavior.LedgerKeeper;
 import dev.muster.sharding.behavior.MustWait;
-import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.delivery.DeferredReaction;
 import dev.muster.sharding.delivery.ErasureWaits;
 import dev.muster.sharding.delivery.Inbox;
@@ -16,24 +13,22 @@ import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
 import dev.muster.sharding.delivery.LedgerEntry.Reminder;
 import dev.muster.sharding.delivery.Outbox;
 import dev.muster.sharding.delivery.Reminders;
-import dev.muster.sharding.observation.Step.Result;
 import dev.muster.sharding.request.Answer;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.Verdict;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Sends the stored messages of one entity instance until each is answered, runs their reply handlers, and asks other
- * entities whether their messages can be removed from the inbox. A message whose delivery or reply handler fails pauses
- * only the messages to the same receiver. Not thread safe: the instance owns it.
+ * Sends the stored messages of one entity instance until each is answered, and asks other entities whether their
+ * messages can be removed from the inbox. Replies arrive through the mailbox, and {@link ReplyRunner} runs their
+ * handlers. A message whose delivery or reply handler fails pauses only the messages to the same receiver. Not thread
+ * safe: the instance owns it.
  */
 final class MessageRelay {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
@@ -43,16 +38,13 @@ final class MessageRelay {
     private static final Duration BLOCKED_POLL_INTERVAL = Duration.ofMillis(200);
     /** An erasure that has not been tried for this long was abandoned. Longer than the longest back-off of a message. */
     private static final long ERASURE_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
-    /** The type of the entities that send for consumers. */
-    private static final String FORWARDER = "muster-forwarder";
     /** After so many failures in a row people want to know. */
     private static final int FAILURES_TO_LOG = 8;
 
-    private final EntityInstance instance;
     private final Activation activation;
     private final Hosting hosting;
     private final LedgerKeeper keeper;
-    private final ReminderRunner reminders;
+    private final ReminderSchedule reminders;
     private final EntityName self;
     /** Whether it will look again by itself, and when at the latest. */
     private boolean isPlanned;
@@ -72,15 +64,14 @@ final class MessageRelay {
     /** Time has passed. */
     record Look(MessageRelay by) {}
 
-    MessageRelay(EntityInstance instance, Activation activation, Hosting hosting) {
-        this.instance = instance;
+    MessageRelay(Activation activation, Hosting hosting) {
         this.activation = activation;
         this.hosting = hosting;
         this.keeper = new LedgerKeeper(
                 hosting.protocol(),
                 hosting.retention(),
                 ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2));
-        this.reminders = new ReminderRunner(instance, activation, hosting, keeper);
+        this.reminders = new ReminderSchedule(activation, keeper);
         this.self = new EntityName(hosting.typeName(), activation.entityId());
         this.isRecovered = activation.isPresent();
     }
@@ -90,7 +81,11 @@ final class MessageRelay {
         return keeper;
     }
 
-    ReminderRunner reminders() {
+    EntityName self() {
+        return self;
+    }
+
+    ReminderSchedule reminders() {
         return reminders;
     }
 
@@ -106,23 +101,6 @@ final class MessageRelay {
     boolean hasWorkNow() {
         Outbox outbox = keeper.outbox();
         return (outbox != null && outbox.size() > 0) || reminders.isAnyDue();
-    }
-
-    /** Takes what has come for it. The entity's node has a lease. */
-    void handle(Object next) {
-        if (next instanceof Reaction reaction) {
-            takes(reaction);
-        } else if (next instanceof Assurance assurance) {
-            takes(assurance);
-        } else if (next instanceof Look look && looks(look) && !settles()) {
-            send();
-        }
-    }
-
-    /** Sends the pending messages and fires a due reminder. Requires a node lease. */
-    void wake() {
-        send();
-        reminders.fireNext();
     }
 
     /** Backs off from the reply or the reminder whose handler or write has failed. Ignores any other input. */
@@ -235,26 +213,21 @@ final class MessageRelay {
     }
 
     /** Time has passed. False if it is not that for which it has waited. */
-    private boolean looks(Look look) {
+    boolean looks(Look look) {
         boolean isAwaited = look.by() == this && isPlanned;
         isPlanned &= !isAwaited;
         return isAwaited;
     }
 
-    /** Stores that some message was answered, or some sender forgotten. False if there is nothing to store, or it cannot be stored now. */
-    boolean settles() {
+    /** Returns whether a message was answered, or a sender removed from the inbox, since the last write. */
+    boolean hasUnstoredProgress() {
         Outbox outbox = keeper.outbox();
         Inbox inbox = keeper.inbox();
-        boolean hasNews = (outbox != null && outbox.hasAnswered()) || (inbox != null && inbox.hasForgotten());
-        if (!hasNews || !instance.mayAct() || !hosting.abilities().includeMessages()) {
-            return false;
-        }
-        instance.react(this, instance.behavior().remember());
-        return activation.isWriting();
+        return (outbox != null && outbox.hasAnswered()) || (inbox != null && inbox.hasForgotten());
     }
 
     /** Somebody has said whether a message of theirs will come again. */
-    private void takes(Assurance assurance) {
+    void takes(Assurance assurance) {
         Inbox inbox = keeper.inbox();
         if (inbox != null) {
             inbox.told(assurance.about(), assurance.isSettled());
@@ -271,80 +244,8 @@ final class MessageRelay {
         }
     }
 
-    /** A message has its answer, or none. */
-    private void takes(Reaction reaction) {
-        Outbox outbox = keeper.outbox();
-        Outgoing message = outbox == null ? null : outbox.underWay(reaction.number());
-        if (outbox == null || message == null) {
-            return;
-        }
-        try {
-            take(outbox, message, reaction);
-        } catch (EntityFailure failure) {
-            throw failure;
-        } catch (Throwable unreadable) { // Another release has stored the message, or its constructor has thrown.
-            instance.unwatch(Result.REFUSED, null);
-            failed(outbox, message, unreadable);
-        }
-        if (!activation.isWriting()) {
-            send();
-        }
-    }
-
-    private void take(Outbox outbox, Outgoing message, Reaction reaction) {
-        Throwable failure = reaction.failure();
-        if (failure == null) {
-            handled(outbox, reaction, message);
-        } else if (failure instanceof RequestRejected) {
-            rejected(outbox, reaction, message, String.valueOf(failure.getMessage()));
-        } else if (failure instanceof RequestForgotten && !Verdict.HANDLED.equals(failure.getMessage())) {
-            outbox.doubted(message, Long.parseLong(String.valueOf(failure.getMessage())));
-        } else if (failure instanceof RequestForgotten) {
-            outbox.answered(message);
-        } else {
-            failed(outbox, message, failure);
-        }
-    }
-
-    private void handled(Outbox outbox, Reaction reaction, Outgoing message) {
-        if (!reacts(
-                reaction, message, sent -> instance.behavior().receiveReply(message.tag(), sent, reaction.reply()))) {
-            outbox.answered(message);
-        }
-    }
-
-    private void rejected(Outbox outbox, Reaction reaction, Outgoing message, String reason) {
-        if (!reacts(reaction, message, sent -> instance.behavior().receiveRejection(message.tag(), sent, reason))) {
-            LOG.warn(
-                    "{} has refused [{}] of {}: [{}]; {}",
-                    message.to(),
-                    message.message().name(),
-                    self,
-                    reason,
-                    self.type().equals(FORWARDER)
-                            ? "the consumer goes on without it"
-                            : "say by onRejected(...) what is to happen then");
-            outbox.answered(message);
-        }
-    }
-
-    /** The next message to the receiver goes only when it is stored what this one has led to. */
-    private boolean reacts(Reaction reaction, Outgoing message, Function<Object, @Nullable List<Output>> behavior) {
-        if (!instance.behavior().handlers().react()) {
-            return false;
-        }
-        Object sent = hosting.courier().read(message);
-        List<Output> outputs = instance.decide(Answer.class, message.trace(), () -> behavior.apply(sent));
-        if (outputs == null) {
-            instance.unwatch(Result.SUCCESS, null);
-            return false;
-        }
-        keeper.takes(message);
-        instance.react(reaction, outputs);
-        return true;
-    }
-
-    private void failed(Outbox outbox, Outgoing message, Throwable failure) {
+    /** Backs off from a message whose delivery or reply handler has failed. */
+    void failed(Outbox outbox, Outgoing message, Throwable failure) {
         int failures = outbox.failed(
                 message,
                 System.nanoTime(),
@@ -356,7 +257,7 @@ final class MessageRelay {
                     message.message().name(),
                     self,
                     message.to(),
-                    Admission.text(failure));
+                    Refusals.text(failure));
         }
     }
 }

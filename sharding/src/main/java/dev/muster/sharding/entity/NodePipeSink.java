@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts the request of a pipe into the entity's mailbox.
  *
+ * @param instance identifies the instance that started the pipe
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
@@ -19,10 +20,8 @@ record NodePipeSink(
         LocalEntities entities,
         @Nullable Activity span) implements PipeSink {
 
-    static void open(Output.Pipe pipe, EntityInstance instance, Activation activation, LocalEntities entities) {
-        NodePipeSink sink = new NodePipeSink(
-                instance, activation, entities, instance.watched().pipes());
-        sink.runInSpan(() -> pipe.source().accept(sink)); // A workflow calls its service here.
+    void open(Output.Pipe pipe) {
+        runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
     }
 
     @Override

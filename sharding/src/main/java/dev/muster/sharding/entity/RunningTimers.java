@@ -1,6 +1,5 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.observation.TraceContext;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,30 +31,21 @@ final class RunningTimers {
         }
     }
 
-    /** Has the entity handle a timer's request, unless the timer was cancelled or replaced while that waited. */
+    /** Returns false if the timer was cancelled or replaced while its request waited. */
     @SuppressWarnings("ReferenceEquality") // the timer's own request, not one like it
-    void deliver(Fired fired, EntityInstance to) {
+    boolean isArmed(Fired fired) {
         Armed present = armed.get(fired.key());
-        if (present == null || present.fired() != fired) {
-            return;
-        }
-        if (!to.mayAct()) {
-            arm(fired, Admission.PAUSE);
-            return;
-        }
+        return present != null && present.fired() == fired;
+    }
+
+    /** Arms a periodic timer for its next run, or removes a one-time timer. */
+    void rearmOrRemove(Fired fired) {
         if (fired.period() != null) {
             arm(fired, fired.period());
         } else {
             activation.wasInUse();
             armed.remove(fired.key());
         }
-        Object request = fired.request();
-        to.react(
-                fired,
-                to.decide(
-                        request.getClass(),
-                        TraceContext.NONE,
-                        () -> to.behavior().receive(request)));
     }
 
     void cancel(String key) {

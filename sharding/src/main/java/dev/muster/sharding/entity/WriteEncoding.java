@@ -20,10 +20,17 @@ final class WriteEncoding {
     /**
      * What writes the effect; null if it is no write.
      *
+     * @param isFromCaller whether the input being handled is an ask or a tell
      * @throws NotYet when not all members could read what would be stored
      * @throws MustWait when stored messages have to be delivered first
      */
-    static Storage.@Nullable Write of(Output effect, Hosting hosting, EntityInstance instance, Storage storage) {
+    static Storage.@Nullable Write of(
+            Output effect,
+            Hosting hosting,
+            Storage storage,
+            Storage.Instance instance,
+            Watched watched,
+            boolean isFromCaller) {
         TypeProtocol protocol = hosting.protocol();
         Rollout rollout = hosting.rollout();
         EntityBehavior behavior = instance.behavior();
@@ -32,19 +39,19 @@ final class WriteEncoding {
             if (!events.equals(persist.events())) {
                 behavior.correctEvents(events);
             }
-            return storage.persist(events, () -> news(hosting, instance));
+            return storage.persist(events, () -> news(hosting, instance, watched, isFromCaller));
         }
         if (effect instanceof Output.Save save) {
             Object state = rollout.stateAsRead(protocol, save.state());
             if (!state.equals(save.state())) {
                 behavior.correctState(state);
             }
-            return storage.save(state, () -> all(hosting, instance));
+            return storage.save(state, () -> all(hosting, instance, watched, isFromCaller));
         }
         if (effect instanceof Output.Remember) {
             return protocol.isDurable()
-                    ? storage.save(behavior.state(), () -> all(hosting, instance))
-                    : storage.persist(List.of(), () -> news(hosting, instance));
+                    ? storage.save(behavior.state(), () -> all(hosting, instance, watched, isFromCaller))
+                    : storage.persist(List.of(), () -> news(hosting, instance, watched, isFromCaller));
         }
         LedgerKeeper keeper = instance.keeper();
         if (effect instanceof Output.Forget && keeper != null) {
@@ -54,9 +61,9 @@ final class WriteEncoding {
     }
 
     /** What else is to be remembered from this write on. */
-    private static LedgerPart news(Hosting hosting, EntityInstance instance) {
+    private static LedgerPart news(Hosting hosting, Storage.Instance instance, Watched watched, boolean isFromCaller) {
         EntityBehavior behavior = instance.behavior();
-        String trace = instance.watched().writes();
+        String trace = watched.writes();
         if (!behavior.wanted().isEmpty()) {
             hosting.requireFence();
             trace = trace.isEmpty() || hosting.abilities().includeTraces() ? trace : TraceContext.NONE;
@@ -67,18 +74,14 @@ final class WriteEncoding {
         }
         ReleaseGate.checkRequests(hosting, behavior.wanted());
         LedgerPart part = keeper.begin(
-                behavior,
-                hosting.references().now(),
-                hosting.abilities().includeMessages(),
-                instance.isHandlingCaller(),
-                trace);
+                behavior, hosting.references().now(), hosting.abilities().includeMessages(), isFromCaller, trace);
         ReleaseGate.checkReply(hosting, part, keeper.repliesTo());
         return part;
     }
 
     /** The same with all that was remembered before. */
-    private static LedgerPart all(Hosting hosting, EntityInstance instance) {
-        news(hosting, instance);
+    private static LedgerPart all(Hosting hosting, Storage.Instance instance, Watched watched, boolean isFromCaller) {
+        news(hosting, instance, watched, isFromCaller);
         LedgerKeeper keeper = instance.keeper();
         return keeper == null ? LedgerPart.NOTHING : keeper.allToBe();
     }
