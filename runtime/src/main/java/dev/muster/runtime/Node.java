@@ -16,7 +16,6 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.Slices;
 import dev.muster.runtime.consumer.ConsumerDefinition;
-import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.consumer.EventConsumer;
 import dev.muster.runtime.consumer.Sender;
 import dev.muster.runtime.consumer.Sql;
@@ -26,7 +25,6 @@ import dev.muster.runtime.coordination.Leadership;
 import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.Readiness;
-import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.timeline.Timeline;
 import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
@@ -44,8 +42,7 @@ import dev.muster.sharding.WorkflowStatus;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +53,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One member of a cluster: entities, replicated data, membership and a small web server, started by one call and closed by
@@ -70,30 +66,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class Node implements AutoCloseable {
-    private final NodeParts parts;
-    private final Closing closing;
-    private final Callers callers;
-    private final Consumers consumers;
-    private final @Nullable Coordination coordination;
-    private final Readiness readiness = new Readiness();
-    private final NodePages pages;
-    private volatile Duration startTime = Duration.ZERO;
-    private volatile boolean isClosed;
+    private final NodeComponents components;
 
-    private Node(
-            NodeParts parts,
-            Closing closing,
-            Consumers consumers,
-            Coordination.@Nullable Setup setup,
-            BiConsumer<Node, Routes> ownPages) {
-        this.parts = parts;
-        this.closing = closing;
-        this.consumers = consumers;
-        this.callers = Callers.of(parts.system);
-        this.coordination = setup == null ? null : setup.attach(parts.system, parts.sharding);
-        this.pages = new NodePages(this, parts, ownPages);
-        parts.requireHealth(readiness);
-        readiness.require("staying", () -> callers.isClosing() ? Optional.of("this node leaves") : Optional.empty());
+    private Node(NodeComponents components) {
+        this.components = components;
     }
 
     /**
@@ -111,37 +87,37 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if this node was not started with the type, or the id is not usable
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return parts.sharding.entity(type, id);
+        return components.sharding().entity(type, id);
     }
 
     /** The node that hosts an entity or would host it; empty if its shard has no host yet. Does not start the entity. */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
-        return parts.sharding.where(type, id);
+        return components.sharding().where(type, id);
     }
 
     /** The entities of a type that get the most messages on this node, hottest first; see {@link Sharding#hot}. */
     public List<HotEntity> hot(Class<?> type) {
-        return parts.sharding.hot(type);
+        return components.sharding().hot(type);
     }
 
     /** The entities of a type on this node whose stored messages wait for their answers; see {@link Sharding#unanswered}. */
     public List<UnansweredMessages> unanswered(Class<?> type) {
-        return parts.sharding.unanswered(type);
+        return components.sharding().unanswered(type);
     }
 
     /** The workflows of a type that are stuck on this node, by their ids; see {@link Sharding#stuck}. */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
-        return parts.sharding.stuck(type);
+        return components.sharding().stuck(type);
     }
 
     /** The shards of a type as this node sees them: owners, entities, rates, hand-offs under way. */
     public List<ShardView> shards(Class<?> type) {
-        return parts.sharding.shards(type);
+        return components.sharding().shards(type);
     }
 
     /** What all entities of a type have stored, wherever they live, to build views from it; see {@link EntityEvents}. */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
-        return new EntityEvents<>(EventLog.of(parts.system), parts.sharding, type, Slices.ALL);
+        return new EntityEvents<>(EventLog.of(components.system()), components.sharding(), type, Slices.ALL);
     }
 
     /**
@@ -150,7 +126,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if this node was not started with it
      */
     public EventConsumer consumer(String name) {
-        return consumers.consumer(this, name);
+        return components.consumers().consumer(this, name);
     }
 
     /** Locks and semaphores with fencing tokens. Needs {@link Builder#coordination}. */
@@ -175,6 +151,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Coordination coordination() {
+        Coordination coordination = components.coordination();
         if (coordination == null) {
             throw new IllegalStateException(
                     "locks, leaders and cells need a store that all nodes share: start each node with coordination(),"
@@ -185,17 +162,17 @@ public final class Node implements AutoCloseable {
 
     /** Replicated counters: written here at once, seen elsewhere soon. */
     public Counters counters() {
-        return parts.crdts.counters();
+        return components.crdts().counters();
     }
 
     /** Replicated sets. */
     public Sets sets() {
-        return parts.crdts.sets();
+        return components.crdts().sets();
     }
 
     /** Replicated registers. */
     public Registers registers() {
-        return parts.crdts.registers();
+        return components.crdts().registers();
     }
 
     /**
@@ -203,7 +180,7 @@ public final class Node implements AutoCloseable {
      * dev.muster.crdt.LevelNotReached} if they do not say so in time.
      */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
-        return parts.crdts.flush(level, timeout);
+        return components.crdts().flush(level, timeout);
     }
 
     /**
@@ -211,57 +188,57 @@ public final class Node implements AutoCloseable {
      * dev.muster.crdt.Crdts#catchUp}.
      */
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
-        return parts.crdts.catchUp(token, timeout);
+        return components.crdts().catchUp(token, timeout);
     }
 
     /** Replicated flags. */
     public Flags flags() {
-        return parts.crdts.flags();
+        return components.crdts().flags();
     }
 
     /** Replicated maps, whose values are replicated counters, sets, registers, flags and maps. */
     public Maps maps() {
-        return parts.crdts.maps();
+        return components.crdts().maps();
     }
 
     /** Replicated counters that never fall below zero. */
     public BoundedCounters boundedCounters() {
-        return parts.crdts.boundedCounters();
+        return components.crdts().boundedCounters();
     }
 
     /** Who is present on one topic. */
     public Presence presence(String topic) {
-        return parts.crdts.presence(topic);
+        return components.crdts().presence(topic);
     }
 
     /** The cluster as this node sees it. */
     public Membership membership() {
-        return parts.membership;
+        return components.membership();
     }
 
     /** This node as a member. */
     public Member self() {
-        return parts.membership.self();
+        return components.membership().self();
     }
 
     /** What has happened on this node; applications may record, too. */
     public Timeline timeline() {
-        return parts.timeline;
+        return components.recorder().timeline();
     }
 
     /** Conditions under which {@code /ready} says so; applications may add their own. */
     public Readiness readiness() {
-        return readiness;
+        return components.readiness();
     }
 
     /** What the node was started with. */
     public NodeSettings settings() {
-        return parts.settings();
+        return components.settings();
     }
 
     /** The actor system underneath, for what Muster does not cover. Stop the node by {@link #close}, not through this. */
     public ActorSystem<?> system() {
-        return parts.system;
+        return components.system();
     }
 
     /**
@@ -270,7 +247,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalStateException if it serves none, as neither {@code web} nor {@code muster.web-port} was set
      */
     public URI webAddress() {
-        return pages.address();
+        return components.pages().address();
     }
 
     /**
@@ -278,12 +255,12 @@ public final class Node implements AutoCloseable {
      * node leaves.
      */
     public Pages pages() {
-        return pages.embedded();
+        return components.pages().embedded(this);
     }
 
     /** What the node counts and measures, as {@code /metrics} shows it. */
     public List<Metric> metrics() {
-        return new NodeMetrics(this, parts, consumers).read(pages.streams(), startTime);
+        return NodeMetrics.read(components);
     }
 
     /**
@@ -291,7 +268,7 @@ public final class Node implements AutoCloseable {
      * is still doing gets its answers. The last one added is closed first; none may close the node. Together they have twenty seconds.
      */
     public void closeFirst(AutoCloseable caller) {
-        callers.add(caller);
+        components.shutdown().closeFirst(caller);
     }
 
     /**
@@ -300,59 +277,20 @@ public final class Node implements AutoCloseable {
      */
     @Override
     public void close() {
-        isClosed = true;
-        callers.close().join();
-        closing.close();
+        components.shutdown().close();
     }
 
     Sharding sharding() {
-        return parts.sharding;
-    }
-
-    private static Node open(
-            Launch planned, Consumers consumers, Coordination.@Nullable Setup setup, BiConsumer<Node, Routes> pages) {
-        long beginNanos = System.nanoTime();
-        Launch launch = planned.checked();
-        JoinDeadline deadline = new JoinDeadline(launch.settings().network().joinTimeout());
-        Node node = deadline.retrying(() -> open(launch, consumers, setup, pages, deadline));
-        node.startTime = Duration.ofNanos(System.nanoTime() - beginNanos);
-        return node;
-    }
-
-    private static Node open(
-            Launch launch,
-            Consumers consumers,
-            Coordination.@Nullable Setup setup,
-            BiConsumer<Node, Routes> pages,
-            JoinDeadline deadline) {
-        Closing closing = new Closing();
-        try {
-            Node node = new Node(NodeParts.open(launch, closing), closing, consumers, setup, pages);
-            consumers.attach(node, node.sharding());
-            node.pages.serve(closing);
-            node.parts.join(deadline);
-            consumers.start(node);
-            return node;
-        } catch (Throwable e) {
-            closing.close();
-            if (e instanceof RuntimeException failed && !(e instanceof JoinDeadline.Dissolved)) {
-                throw launch.failure(failed);
-            }
-            throw e;
-        }
+        return components.sharding();
     }
 
     /** Collects what a node is started with. What is not set here comes from the other sources: see {@link NodeSettings}. */
     public static final class Builder {
-        private final Map<String, Object> values = new LinkedHashMap<>();
-        private final List<EntityType<?>> types = new ArrayList<>();
-        private final List<ConsumerDefinition<?>> consumers = new ArrayList<>();
-        private @Nullable TlsSettings tls;
-        private boolean hasCoordination;
-        private BiConsumer<Node, Routes> pages = (node, routes) -> {};
+        private NodeDeclarations declarations;
 
         private Builder(String clusterName) {
-            values.put("muster.cluster-name", clusterName);
+            declarations =
+                    NodeDeclarations.empty().withSettings(Collections.singletonMap("muster.cluster-name", clusterName));
         }
 
         /** The address to be known by, and to listen at unless {@link #bind} says another. */
@@ -449,13 +387,13 @@ public final class Node implements AutoCloseable {
          * anew because the cluster that it was to form was given up.
          */
         public Builder web(int port, BiConsumer<Node, Routes> routes) {
-            pages = routes;
+            declarations = declarations.withRoutes(routes);
             return web(port);
         }
 
         /** Encrypts what members say to each other and admits only who holds a key. */
         public Builder tls(TlsSettings settings) {
-            tls = settings;
+            declarations = declarations.withTls(settings);
             return this;
         }
 
@@ -476,7 +414,7 @@ public final class Node implements AutoCloseable {
 
         /** Serves a type of entities. */
         public <E extends Entity<E>> Builder entity(Class<E> type, Supplier<E> factory, EntitySettings settings) {
-            types.add(new EntityType<>(type, factory, settings));
+            declarations = declarations.withEntityType(new EntityType<>(type, factory, settings));
             return this;
         }
 
@@ -515,10 +453,7 @@ public final class Node implements AutoCloseable {
         }
 
         private Builder add(ConsumerDefinition<?> consumer) {
-            if (consumers.stream().anyMatch(other -> other.name().equals(consumer.name()))) {
-                throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
-            }
-            consumers.add(consumer);
+            declarations = declarations.withConsumer(consumer);
             return this;
         }
 
@@ -527,7 +462,7 @@ public final class Node implements AutoCloseable {
          * store, and joins only nodes that share it.
          */
         public Builder coordination() {
-            hasCoordination = true;
+            declarations = declarations.withCoordination();
             return this;
         }
 
@@ -555,7 +490,7 @@ public final class Node implements AutoCloseable {
          * sets them.
          */
         public Builder settings(Map<String, ?> settings) {
-            values.putAll(settings);
+            declarations = declarations.withSettings(settings);
             return this;
         }
 
@@ -570,14 +505,7 @@ public final class Node implements AutoCloseable {
          * @throws StartFailure if that fails; nothing stays open
          */
         public Node start() {
-            Consumers started = new Consumers(consumers);
-            List<EntityType<?>> all = new ArrayList<>(types);
-            all.addAll(started.types());
-            Coordination.Setup setup = hasCoordination ? new Coordination.Setup() : null;
-            if (setup != null) {
-                all.addAll(setup.types());
-            }
-            return OwnClassLoader.inPlace(() -> open(Launch.of(values, tls, all), started, setup, pages));
+            return NodeStartup.start(declarations, Node::new);
         }
 
         /**
@@ -588,23 +516,11 @@ public final class Node implements AutoCloseable {
          * only if {@code muster.stacktrace} is true.
          */
         public Node startOrExit() {
-            try {
-                Node node = start();
-                ProcessEnd.follow(node.system(), node.membership()::decisions, () -> node.isClosed);
-                return node;
-            } catch (StartFailure failure) {
-                try {
-                    Launch.complain(failure);
-                } finally {
-                    System.exit(2); // also where too few files can be open to load more classes
-                }
-                throw failure;
-            }
+            return NodeStartup.startOrExit(declarations, Node::new);
         }
 
         private Builder set(String key, Object value) {
-            values.put(key, value);
-            return this;
+            return settings(Collections.singletonMap(key, value));
         }
     }
 }

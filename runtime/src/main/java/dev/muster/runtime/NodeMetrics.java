@@ -10,7 +10,6 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
-import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.join.OwnCertificates;
 import dev.muster.runtime.web.EventStream;
@@ -33,60 +32,67 @@ import java.util.TreeMap;
 
 /** One reading of what a node counts and measures. Names say which are counters. Labels must come from small sets, never from entity ids. */
 final class NodeMetrics {
-    private final Node node;
-    private final NodeParts parts;
-    private final Consumers consumers;
+    private final NodeComponents node;
     private final List<Metric> metrics = new ArrayList<>();
 
-    NodeMetrics(Node node, NodeParts parts, Consumers consumers) {
+    private NodeMetrics(NodeComponents node) {
         this.node = node;
-        this.parts = parts;
-        this.consumers = consumers;
     }
 
-    /** The values of this moment; {@code startTime} is zero while the start lasts. */
-    List<Metric> read(List<EventStream> streams, Duration startTime) {
+    /** Returns the current values. The start time is zero until the node is up. */
+    public static List<Metric> read(NodeComponents node) {
+        return new NodeMetrics(node).collect();
+    }
+
+    private List<Metric> collect() {
         itself();
         members();
         detection(node.membership());
-        add("muster_local_shards", "Shards this node hosts.", "type", parts.localShards());
-        entities(parts.sharding.counters());
+        add(
+                "muster_local_shards",
+                "Shards this node hosts.",
+                "type",
+                node.recorder().localShards());
+        entities(node.sharding().counters());
         blocking(EntityThreads.of(node.system()));
         add(
                 "muster_entity_unanswered_messages",
                 "Stored messages of the entities on this node that are not answered yet.",
-                parts.sharding.unansweredMessages());
+                node.sharding().unansweredMessages());
         add(
                 "muster_workflows_stuck",
                 "Workflows that try again and again on this node, until that works or a person decides.",
                 "type",
-                parts.sharding.stuckWorkflows());
+                node.sharding().stuckWorkflows());
         add(
                 "muster_consumer_lag_seconds",
                 "How long the next event of a consumer has waited, on this node.",
                 "consumer",
-                consumers.lagSeconds());
+                node.consumers().lagSeconds());
         add(
                 "muster_consumer_failing_shares",
                 "Shares of a consumer on this node that stand still because of a failure.",
                 "consumer",
-                consumers.failing());
+                node.consumers().failing());
         add(
                 "muster_consumer_failures_total",
                 "Failed attempts of a consumer on this node to read or handle events.",
                 "consumer",
-                consumers.failures());
+                node.consumers().failures());
         journal(JournalMetrics.of(node.system()));
         journalSize();
         stores(StoreHealth.of(node.system()).faults());
-        replication(parts.crdts.metrics());
-        streams(streams);
+        replication(node.crdts().metrics());
+        streams(node.pages().streams());
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
         used.put("heap", memory.getHeapMemoryUsage().getUsed());
         used.put("nonheap", memory.getNonHeapMemoryUsage().getUsed());
         add("muster_jvm_memory_used_bytes", "Memory the JVM uses.", "area", used);
-        add("muster_start_seconds", "Time from the call of start until the node was up.", seconds(startTime));
+        add(
+                "muster_start_seconds",
+                "Time from the call of start until the node was up.",
+                seconds(node.startDuration().getNow(Duration.ZERO)));
         return List.copyOf(metrics);
     }
 
@@ -100,7 +106,11 @@ final class NodeMetrics {
         node.readiness().checks().forEach(check -> passing.put(check, 1));
         node.readiness().faults().forEach(fault -> passing.put(fault.check(), 0));
         add("muster_ready", "1 while this condition of readiness holds.", "check", passing);
-        add("muster_downing_decisions_total", "Decisions of this node to remove members.", "ground", parts.decisions());
+        add(
+                "muster_downing_decisions_total",
+                "Decisions of this node to remove members.",
+                "ground",
+                node.recorder().decisions());
         OwnCertificates.of(node.system())
                 .expiry()
                 .ifPresent(expiry -> add(
@@ -133,7 +143,7 @@ final class NodeMetrics {
         add(
                 "muster_lease_seconds",
                 "How long this node may act if nobody renews its lease; 0 when it may not.",
-                seconds(parts.lease.left()));
+                seconds(node.lease().left()));
     }
 
     private void detection(Membership membership) {

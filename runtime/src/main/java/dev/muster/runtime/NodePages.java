@@ -1,5 +1,8 @@
 package dev.muster.runtime;
 
+import com.typesafe.config.Config;
+import dev.muster.crdt.Crdts;
+import dev.muster.membership.NodeLease;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.console.ConsoleRoutes;
 import dev.muster.runtime.web.EventStream;
@@ -8,6 +11,8 @@ import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.StandardRoutes;
 import dev.muster.runtime.web.Token;
 import dev.muster.runtime.web.WebServer;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.Sharding;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -16,8 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The pages of a node, and who serves them: its own server, one of the application, or nobody. Thread safe. */
 final class NodePages {
-    private final Node node;
-    private final NodeParts parts;
+    private final Sharding sharding;
+    private final Crdts crdts;
+    private final NodeLease lease;
+    private final List<EntityType<?>> types;
     private final BiConsumer<Node, Routes> own;
     private final Token token;
     private volatile @Nullable Routes routes;
@@ -25,34 +32,38 @@ final class NodePages {
     private @Nullable Pages embedded;
 
     /** @throws StartFailure if the file of the token cannot be used */
-    NodePages(Node node, NodeParts parts, BiConsumer<Node, Routes> own) {
-        this.node = node;
-        this.parts = parts;
+    public NodePages(
+            Config config,
+            Sharding sharding,
+            Crdts crdts,
+            NodeLease lease,
+            List<EntityType<?>> types,
+            BiConsumer<Node, Routes> own) {
+        this.sharding = sharding;
+        this.crdts = crdts;
+        this.lease = lease;
+        this.types = types;
         this.own = own;
         try {
-            this.token = Token.in(parts.system.settings().config().getString("muster.web-token-file"));
+            this.token = Token.in(config.getString("muster.web-token-file"));
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
     }
 
     /** Answers operators who ask through other members, and starts the node's own server if the settings ask for one. */
-    void serve(Closing closing) {
-        AdminRoutes.answerMembers(node, parts.sharding, parts.lease, parts.types(), Version.text());
-        NodeSettings.Web settings = parts.settings().web();
+    public void serve(Node node, Closing closing) throws IOException {
+        AdminRoutes.answerMembers(node, sharding, lease, types, Version.text());
+        NodeSettings.Web settings = node.settings().web();
         if (settings.port() < 0) {
             return;
         }
-        try {
-            WebServer started = WebServer.start(settings.host(), settings.port(), settings.names(), routes());
-            server = closing.add(started);
-            node.closeFirst(started::drain);
-        } catch (IOException e) {
-            throw Launch.bindFailure("muster.web-port", settings.host(), settings.port(), e);
-        }
+        WebServer started = WebServer.start(settings.host(), settings.port(), settings.names(), routes(node));
+        server = closing.add(started);
+        node.closeFirst(started::drain);
     }
 
-    URI address() {
+    public URI address() {
         WebServer started = server;
         if (started == null) {
             throw new IllegalStateException("this node serves no pages; start it with web(0)");
@@ -60,9 +71,9 @@ final class NodePages {
         return started.address();
     }
 
-    synchronized Pages embedded() {
+    public synchronized Pages embedded(Node node) {
         if (embedded == null) {
-            embedded = new Pages(routes(), parts.settings().web().names());
+            embedded = new Pages(routes(node), node.settings().web().names());
             node.closeFirst(embedded);
         }
         return embedded;
@@ -74,14 +85,14 @@ final class NodePages {
     }
 
     /** No route of the application hides those that watch the node, and none of the operator's hides one of the application. */
-    private synchronized Routes routes() {
+    private synchronized Routes routes(Node node) {
         Routes filled = routes;
         if (filled == null) {
             filled = token.routes();
             new StandardRoutes(node).addTo(filled);
             own.accept(node, filled);
-            new AdminRoutes(node, parts.types()).addTo(filled);
-            new ConsoleRoutes(node, parts.sharding, parts.crdts, parts.lease, parts.types()).addTo(filled);
+            new AdminRoutes(node, types).addTo(filled);
+            new ConsoleRoutes(node, sharding, crdts, lease, types).addTo(filled);
             routes = filled;
         }
         return filled;

@@ -43,7 +43,7 @@ final class ProcessEnd {
                 System.err.println("muster: an operator has drained this node");
                 System.exit(DRAINED);
             } else if (!isClosed.getAsBoolean() && !reason.equals(CoordinatedShutdown.jvmExitReason())) {
-                NodeParts.awaitEnd(system, NodeParts.CLOSE_LIMIT.toNanos());
+                NodeShutdown.awaitEnd(system, NodeShutdown.CLOSE_LIMIT.toNanos());
                 System.err.println("muster: "
                         + (reason.equals(CoordinatedShutdown.clusterDowningReason())
                                 ? whyDowned(decisions.get())

@@ -143,7 +143,7 @@ class DurableKeysTest {
         CompletionStage<Void> restored = Crdts.start(system, Membership.start(system), CrdtSettings.local(), log)
                 .restored(Duration.ofDays(1));
 
-        NodeParts.leave(system, PATIENCE);
+        NodeShutdown.leave(system, PATIENCE);
 
         assertThat(restored).failsWithin(PATIENCE).withThrowableThat().withMessageContaining("downed or stopped");
     }

@@ -27,7 +27,7 @@ class LeaveTest {
         Duration limit = Duration.ofSeconds(4);
         long beginNanos = System.nanoTime();
 
-        NodeParts.leave(system, limit);
+        NodeShutdown.leave(system, limit);
 
         assertThat(system.getWhenTerminated()).succeedsWithin(SOON);
         assertThat(Duration.ofNanos(System.nanoTime() - beginNanos)).isLessThan(limit.plus(SOON));
