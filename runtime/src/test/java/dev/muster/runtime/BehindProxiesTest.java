@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.Member;
+import dev.muster.runtime.shutdown.Closing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

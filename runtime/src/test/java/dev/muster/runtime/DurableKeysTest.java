@@ -11,6 +11,8 @@ import dev.muster.crdt.Level;
 import dev.muster.membership.Membership;
 import dev.muster.membership.NodeLease;
 import dev.muster.runtime.durable.JournalLog;
+import dev.muster.runtime.shutdown.NodeShutdown;
+import dev.muster.runtime.startup.Launch;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;
+import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.join.Joining;
 import java.time.Duration;
 import java.util.List;

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.runtime.node.Version;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;

@@ -7,6 +7,7 @@ import dev.muster.membership.ClusterFormation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.join.Joining;
+import dev.muster.runtime.startup.Launch;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

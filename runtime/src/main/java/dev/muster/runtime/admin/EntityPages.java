@@ -6,7 +6,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.startup.StoreReaders;
+import dev.muster.runtime.store.StoreReaders;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.bridge.StoredType;

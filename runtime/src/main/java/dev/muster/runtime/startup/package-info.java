@@ -1,4 +1,4 @@
-/** Connects the store to the checks that decide whether a node may start on it. */
+/** Starts a node: checks its environment, opens its components and joins the cluster. */
 @NullMarked
 package dev.muster.runtime.startup;
 

@@ -1,0 +1,172 @@
+package dev.muster.runtime.config;
+
+import static dev.muster.persistence.cassandra.DriverVariables.letters;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueFactory;
+import dev.muster.persistence.cassandra.DriverOptions;
+import dev.muster.persistence.cassandra.DriverVariables;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the settings of Muster and of the Cassandra driver from environment variables. Each such variable takes effect, stops the start, or is named in
+ * a warning. Warnings never contain a value, which may be a password.
+ *
+ * <p>Spring Boot reads variables itself, in more spellings, and passes their values to the builder. The starter marks those values with an origin that
+ * begins with {@value #ORIGIN}, so that they are not mistaken for settings that override a variable.
+ */
+final class EnvironmentSettings {
+    private static final String ORIGIN = "environment variable";
+    private static final String PREFIX = "MUSTER_";
+    private static final Pattern INDEX = Pattern.compile("_[0-9]+_?$");
+
+    /** Read by the launcher and by the development Cassandra, not by the node. */
+    private static final Set<String> LAUNCHER_VARIABLES =
+            Set.of("MUSTER_HOME", "MUSTER_OPTS", "MUSTER_CASSANDRA_JAVA_HOME");
+
+    /** Kubernetes sets these in every pod if there is a service named muster or muster-something. */
+    private static final Pattern SERVICE_VARIABLE =
+            Pattern.compile("MUSTER_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?)");
+
+    private static final Pattern SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
+
+    private final Map<String, String> environment;
+    private final SortedMap<String, List<String>> namesByKey = new TreeMap<>();
+    private final List<String> unusedVariables = new ArrayList<>();
+    private Config values = ConfigFactory.empty();
+    private boolean hasDriverVariables;
+
+    /**
+     * Reads the variables.
+     *
+     * @param keys all keys below {@code muster}
+     * @param builderKeys those of them that the builder sets
+     * @param otherSources the resolved settings of all other sources; only called if a variable has the driver's prefix
+     * @throws IllegalArgumentException if a variable begins with {@code MUSTER_} and matches no setting
+     */
+    EnvironmentSettings(
+            Map<String, String> environment, Set<String> keys, Set<String> builderKeys, Supplier<Config> otherSources) {
+        this.environment = new TreeMap<>(environment);
+        readMuster(keys, builderKeys);
+        if (DriverVariables.areIn(environment)) {
+            readDriver(otherSources.get());
+        }
+    }
+
+    Config values() {
+        return values;
+    }
+
+    /** Returns a warning for each variable that has no effect on {@code merged}, the resolved settings of all sources. */
+    List<String> warnings(Config merged) {
+        List<String> warnings = new ArrayList<>(unusedVariables);
+        namesByKey.forEach((key, names) -> {
+            ConfigValue winner = merged.hasPath(key) ? merged.getValue(key) : null;
+            if (winner == null || !(isFromVariable(winner) || equalsVariables(winner, names))) {
+                warnings.add("The environment variable " + String.join(", ", names) + " has no effect, because " + key
+                        + " is also set by a source that takes precedence: the builder, a system property or a"
+                        + " configuration file");
+            } else if (conflict(names)) {
+                warnings.add("The environment variables " + String.join(", ", names) + " all set " + key
+                        + ", and only one spelling takes effect. Remove the others.");
+            }
+        });
+        if (hasDriverVariables
+                && !WrittenValue.text(merged.getAnyRef("muster.store")).equalsIgnoreCase("cassandra")) {
+            warnings.add("The environment variables for the Cassandra driver have no effect, because muster.store is"
+                    + " not cassandra");
+        }
+        return warnings;
+    }
+
+    private void readMuster(Set<String> keys, Set<String> builderKeys) {
+        SortedMap<String, String> keysByName = new TreeMap<>();
+        keys.forEach(key -> keysByName.put(SettingsReader.variable(key), key));
+        Map<String, String> builderKeysByLetters = new HashMap<>();
+        builderKeys.forEach(key -> builderKeysByLetters.put(letters(key), key));
+
+        Map<String, String> unread = new TreeMap<>();
+        environment.forEach((name, value) -> {
+            if (LAUNCHER_VARIABLES.contains(name) || isOfService(name, value)) {
+                return;
+            }
+            String key = keysByName.get(name);
+            String builderKey = builderKeysByLetters.get(letters(withoutIndex(name)));
+            if (key != null) {
+                values = values.withValue(key, ConfigValueFactory.fromAnyRef(value, ORIGIN + " " + name));
+                remember(name, key);
+            } else if (builderKey != null) {
+                remember(name, builderKey);
+            } else if (name.startsWith(PREFIX)) {
+                throw new IllegalArgumentException("the environment variable " + name + " sets nothing; did you mean "
+                        + Nearest.to(name, keysByName.keySet()) + "?");
+            } else {
+                unread.put(name, value);
+            }
+        });
+        unusedVariables.addAll(WithoutEffect.among(unread, keysByName.keySet()));
+    }
+
+    private void readDriver(Config otherSources) {
+        DriverVariables driver = DriverVariables.read(environment, otherSources);
+        values = values.withFallback(driver.values());
+        driver.keysByName().forEach(this::remember);
+        hasDriverVariables = !driver.keysByName().isEmpty();
+        // Only a warning: the application may read such a variable itself, or refer to it in application.conf.
+        List<String> known = DriverOptions.in(otherSources).keySet().stream()
+                .map(SettingsReader::variable)
+                .toList();
+        for (String name : driver.unknownNames()) {
+            unusedVariables.add("The environment variable " + name
+                    + " matches no setting of the Cassandra driver and is ignored; "
+                    + (known.isEmpty()
+                            ? "the driver is not on the class path"
+                            : "did you mean " + Nearest.to(name, known) + "?"));
+        }
+    }
+
+    private void remember(String name, String key) {
+        namesByKey.computeIfAbsent(key, absent -> new ArrayList<>()).add(name);
+    }
+
+    private static boolean isFromVariable(ConfigValue value) {
+        return value.origin().description().startsWith(ORIGIN);
+    }
+
+    /** True, for example, if {@code application.conf} refers to the variable. */
+    private boolean equalsVariables(ConfigValue value, List<String> names) {
+        List<?> elements = value.unwrapped() instanceof List<?> list ? list : List.of(value.unwrapped());
+        return elements.stream()
+                .map(String::valueOf)
+                .toList()
+                .equals(names.stream().map(environment::get).toList());
+    }
+
+    /** The elements of one list do not conflict with each other, and neither do two spellings with one value. */
+    private boolean conflict(List<String> names) {
+        long spellings = names.stream()
+                .map(name -> INDEX.matcher(name).replaceFirst("_0"))
+                .distinct()
+                .count();
+        return spellings > 1 && names.stream().map(environment::get).distinct().count() > 1;
+    }
+
+    private static String withoutIndex(String name) {
+        return INDEX.matcher(name).replaceFirst("");
+    }
+
+    private static boolean isOfService(String name, String value) {
+        return SERVICE_VARIABLE.matcher(name).matches()
+                || SERVICE_ADDRESS.matcher(value).matches();
+    }
+}

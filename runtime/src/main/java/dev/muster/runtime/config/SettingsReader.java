@@ -1,0 +1,338 @@
+package dev.muster.runtime.config;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueFactory;
+import com.typesafe.config.ConfigValueType;
+import dev.muster.membership.address.AddressLine;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.Profile;
+import dev.muster.runtime.TlsSettings;
+import dev.muster.sharding.delivery.RetentionReader;
+import dev.muster.sharding.release.MessageRoles;
+import dev.muster.sharding.threads.BlockingLimits;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Puts the sources of settings on top of each other, refuses keys that nobody reads, and makes the values typed. */
+public final class SettingsReader {
+    private static final Logger log = OneLineLogger.of(SettingsReader.class);
+    private static final String ROOT = "muster";
+    private static final String DATA = ROOT + ".data";
+    private static final Set<String> PATHS = Set.of(
+            ROOT + ".discovery.file",
+            ROOT + ".web-token-file",
+            ROOT + ".tls.key-store",
+            ROOT + ".tls.trust-store",
+            ROOT + ".tls.certificate");
+
+    private final Config reference;
+    /** Every key with its default. */
+    private final SortedMap<String, ConfigValue> known;
+
+    /** Knows the keys of {@code reference}, which holds every key with its default. */
+    public SettingsReader(Config reference) {
+        this.reference = reference;
+        this.known = known(reference);
+    }
+
+    /** A reader of the keys of all modules on the class path. */
+    public static SettingsReader ofClassPath() {
+        Config reference = ConfigFactory.defaultReference();
+        // That has the system properties on top, in which a list is a text. Only its default tells that it is a list.
+        if (ConfigFactory.systemProperties().hasPath(ROOT)) {
+            Config defaults = ConfigFactory.defaultReferenceUnresolved()
+                    .withFallback(reference)
+                    .resolve();
+            for (var setting : leaves(defaults).entrySet()) {
+                if (setting.getValue().valueType() == ConfigValueType.LIST) {
+                    reference = reference.withValue(setting.getKey(), setting.getValue());
+                }
+            }
+        }
+        return new SettingsReader(reference);
+    }
+
+    /** The keys that exist, without those that only a system property has. */
+    static Set<String> keys() {
+        Config others = ConfigFactory.systemProperties().withoutPath(ROOT); // a library's defaults may name them
+        return known(ConfigFactory.defaultReferenceUnresolved()
+                        .withFallback(others)
+                        .resolve())
+                .keySet();
+    }
+
+    /**
+     * All sources as one configuration, the first that knows a key wins.
+     *
+     * @throws IllegalArgumentException if a source holds a key that does not exist, and names the nearest that does; or if a value is not
+     *     what its key takes
+     */
+    public Config merge(Config builder, Config application, Map<String, String> environment) {
+        return merge(builder, application, environment, log::warn);
+    }
+
+    /** Like {@link #merge(Config, Config, Map)}, but passes the warnings about environment variables to {@code warnings} instead of the log. */
+    Config merge(Config builder, Config application, Map<String, String> environment, Consumer<String> warnings) {
+        requireKnown(builder);
+        requireKnown(application);
+        Config explicit = builder.withFallback(application);
+        EnvironmentSettings variables = new EnvironmentSettings(
+                environment,
+                known.keySet(),
+                leaves(builder).keySet(),
+                () -> explicit.withFallback(reference).resolve());
+        Config set = explicit.withFallback(variables.values());
+        Config merged = set.withFallback(defaults(set)).resolve();
+        variables.warnings(merged).forEach(warnings);
+        return plain(merged);
+    }
+
+    /** Failure detection and downing have the profile of the node unless told otherwise. */
+    private Config defaults(Config set) {
+        String profile = WrittenValue.text(set.withFallback(reference).resolve().getString("muster.profile"));
+        ConfigValue same = ConfigValueFactory.fromAnyRef(profile.toLowerCase(Locale.ROOT), "muster.profile");
+        return reference.withValue("muster.swim.profile", same).withValue("muster.downing.profile", same);
+    }
+
+    /** The same with every value of ours as its reader wants it, whoever that is. */
+    private Config plain(Config merged) {
+        Config plain = merged;
+        for (Map.Entry<String, ConfigValue> setting : leaves(merged).entrySet()) {
+            String key = setting.getKey();
+            ConfigValue value = setting.getValue();
+            Object read = read(key, value);
+            if (!String.valueOf(read).equals(String.valueOf(value.unwrapped()))) {
+                plain = plain.withValue(
+                        key, ConfigValueFactory.fromAnyRef(read, value.origin().description()));
+            }
+        }
+        return plain;
+    }
+
+    private Object read(String key, ConfigValue value) {
+        ConfigValue byDefault = known.get(key);
+        Object written = value.unwrapped();
+        if (byDefault == null || byDefault.equals(value) || key.contains("dispatcher.")) {
+            return written; // Pekko's thread pools take words for numbers
+        }
+        try {
+            if (key.equals(DATA)) {
+                DataFolder folder = DataFolder.of(String.valueOf(written), String.valueOf(byDefault.unwrapped()));
+                if (!folder.warning().isEmpty()) {
+                    log.warn(folder.warning());
+                }
+                return folder.path();
+            } else if (key.endsWith(".password")) {
+                return String.valueOf(written).replaceAll("[\\r\\n]+$", "");
+            } else if (PATHS.contains(key)) {
+                return WrittenValue.path(String.valueOf(written));
+            }
+            Object read = WrittenValue.read(byDefault, written);
+            return key.equals("muster.downing.strategy") ? String.valueOf(read).toLowerCase(Locale.ROOT) : read;
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    key + " " + e.getMessage() + ", in " + value.origin().description(), e);
+        }
+    }
+
+    /**
+     * The node's own settings.
+     *
+     * @throws IllegalArgumentException if a value has the wrong type or is out of range
+     */
+    public static NodeSettings read(Config merged, @Nullable TlsSettings builderTls) {
+        try {
+            Config muster = merged.getConfig(ROOT);
+            requireUnset(muster.getString("persistence.sqlite.file"));
+            MessageRoles.of(merged); // which checks muster.largest-message
+            RetentionReader.read(merged); // which checks muster.once
+            BlockingLimits.read(merged);
+            return new NodeSettings(
+                    muster.getString("cluster-name"),
+                    network(muster, builderTls),
+                    oneOf(Profile.values(), muster, "profile"),
+                    new NodeSettings.Storage(
+                            oneOf(NodeSettings.Storage.Store.values(), muster, "store"),
+                            Path.of(muster.getString("data"))),
+                    new NodeSettings.Web(
+                            muster.getString("web-host"),
+                            muster.getInt("web-port"),
+                            muster.getStringList("web-names"),
+                            muster.getBoolean("web-insecure")),
+                    new TreeSet<>(muster.getStringList("roles")),
+                    new NodeSettings.Hosting(
+                            muster.getInt("shards"),
+                            muster.getInt("moves-at-once"),
+                            muster.getInt("weight"),
+                            muster.getString("zone")));
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException(sentence(e), e);
+        }
+    }
+
+    private static NodeSettings.Network network(Config muster, @Nullable TlsSettings builderTls) {
+        List<String> seeds = muster.getStringList("seeds");
+        if (builderTls != null && !muster.getString("tls.key-store").isEmpty()) {
+            log.warn(
+                    "The settings muster.tls.* from [{}] have no effect, because the builder's tls(...) takes precedence",
+                    muster.getValue("tls.key-store").origin().description());
+        }
+        NodeSettings.Network network = new NodeSettings.Network(
+                new NodeSettings.Address(
+                        muster.getString("host"),
+                        muster.getInt("port"),
+                        muster.getString("bind-host"),
+                        muster.getInt("bind-port")),
+                seeds,
+                discovery(muster),
+                muster.getDuration("join-timeout"),
+                builderTls == null ? tls(muster.getConfig("tls")) : builderTls,
+                muster.getBoolean("insecure"));
+        seeds.forEach(seed -> AddressLine.read(seed)
+                .faults()
+                .forEach(fault -> log.warn("no node can be found by one of the addresses: muster.seeds {}", fault)));
+        return network;
+    }
+
+    private static void requireUnset(String journalFile) {
+        if (!journalFile.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "muster.persistence.sqlite.file cannot be set for a node, as its journal is"
+                            + " journal.db in the folder muster.data; set that one, was " + journalFile);
+        }
+    }
+
+    /** Whether a failed start shall show its stack trace. Asked when settings are at fault, so nothing else must matter. */
+    public static boolean wantsStacktrace(Config application, Map<String, String> environment) {
+        String key = ROOT + ".stacktrace";
+        Map<String, String> fallback = Map.of(key, environment.getOrDefault(variable(key), "false"));
+        try {
+            Config asked = application
+                    .withOnlyPath(key)
+                    .withFallback(ConfigFactory.parseMap(fallback))
+                    .resolve();
+            Object read = WrittenValue.read(
+                    ConfigValueFactory.fromAnyRef(false), asked.getValue(key).unwrapped());
+            return asked.withValue(key, ConfigValueFactory.fromAnyRef(read)).getBoolean(key);
+        } catch (ConfigException | IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Says which key is at fault: the library names it without our root and behind the place it was found. */
+    private static String sentence(ConfigException e) {
+        String message = String.valueOf(e.getMessage());
+        String origin = e.origin() == null ? "" : e.origin().description() + ": ";
+        String fault = message.startsWith(origin) ? message.substring(origin.length()) : message;
+        return ROOT + "." + fault
+                + (origin.isEmpty() ? "" : ", in " + e.origin().description());
+    }
+
+    /** The constant that a setting names, in capitals or not. */
+    private static <E extends Enum<E>> E oneOf(E[] constants, Config muster, String key) {
+        String name = muster.getString(key);
+        List<String> names = Arrays.stream(constants)
+                .map(each -> each.name().toLowerCase(Locale.ROOT))
+                .toList();
+        int at = names.indexOf(name.toLowerCase(Locale.ROOT));
+        if (at < 0) {
+            int last = names.size() - 1;
+            throw new IllegalArgumentException(ROOT + "." + key + " must be "
+                    + String.join(", ", names.subList(0, last)) + " or " + names.get(last) + ", was " + name);
+        }
+        return constants[at];
+    }
+
+    private static NodeSettings.Discovery discovery(Config muster) {
+        Config discovery = muster.getConfig("discovery");
+        return new NodeSettings.Discovery(
+                oneOf(NodeSettings.Discovery.Method.values(), muster, "discovery.method"),
+                discovery.getString("dns-name"),
+                discovery.getInt("dns-port"),
+                discovery.getString("file"),
+                discovery.getDuration("interval"),
+                muster.getInt("initial-nodes"));
+    }
+
+    private static @Nullable TlsSettings tls(Config tls) {
+        String keyStore = tls.getString("key-store");
+        String trustStore = tls.getString("trust-store");
+        if (keyStore.isEmpty() != trustStore.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "muster.tls.key-store and muster.tls.trust-store must be set together, were '" + keyStore
+                            + "' and '" + trustStore + "'");
+        }
+        String certificate = tls.getString("certificate");
+        if (keyStore.isEmpty() && !certificate.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "muster.tls.certificate needs the private key in muster.tls.key-store and"
+                            + " the authorities in muster.tls.trust-store, but both were empty");
+        }
+        String password = tls.getString("password");
+        return keyStore.isEmpty()
+                ? null
+                : new TlsSettings(
+                        Path.of(keyStore),
+                        Path.of(trustStore),
+                        () -> password,
+                        certificate.isEmpty() ? null : Path.of(certificate));
+    }
+
+    static String variable(String key) {
+        return key.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
+    }
+
+    private static SortedMap<String, ConfigValue> known(Config reference) {
+        SortedMap<String, ConfigValue> known = leaves(reference);
+        // Pekko adds these to every journal and snapshot store, so they are settings of ours too.
+        for (String plugin : List.of("journal", "snapshot")) {
+            String fallback =
+                    "pekko.persistence." + (plugin.equals("journal") ? plugin : "snapshot-store") + "-plugin-fallback";
+            if (reference.hasPath(fallback)) {
+                for (String store : List.of("sqlite", "cassandra")) {
+                    String path = ROOT + ".persistence." + store + "." + plugin;
+                    reference
+                            .getConfig(fallback)
+                            .entrySet()
+                            .forEach(entry -> known.putIfAbsent(path + "." + entry.getKey(), entry.getValue()));
+                }
+            }
+        }
+        return known;
+    }
+
+    private void requireKnown(Config source) {
+        for (String key : leaves(source).keySet()) {
+            if (!known.containsKey(key)) {
+                throw new IllegalArgumentException("the setting " + key + " does not exist; did you mean "
+                        + Nearest.to(key, known.keySet()) + "?");
+            }
+        }
+    }
+
+    private static SortedMap<String, ConfigValue> leaves(Config source) {
+        SortedMap<String, ConfigValue> leaves = new TreeMap<>();
+        if (source.hasPath(ROOT)) {
+            source.getConfig(ROOT)
+                    .entrySet()
+                    .forEach(entry -> leaves.put(
+                            ROOT + "." + String.join(".", ConfigUtil.splitPath(entry.getKey())), entry.getValue()));
+        }
+        return leaves;
+    }
+}

@@ -1,0 +1,86 @@
+package dev.muster.runtime.node;
+
+import dev.muster.runtime.Node;
+import dev.muster.runtime.TlsSettings;
+import dev.muster.runtime.consumer.ConsumerDefinition;
+import dev.muster.runtime.web.Routes;
+import dev.muster.sharding.EntityType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything that an application has declared on a {@link Node.Builder}. This is an immutable value that reads no configuration and opens
+ * nothing, so the same declarations can be started more than once.
+ *
+ * @param settings the settings that were set in code, by key; they are validated at start-up
+ * @param tls the TLS settings that were set in code, or null
+ * @param entityTypes the application's entity types, without those that implement consumers and coordination
+ * @param consumers the event consumers, whose names are unique
+ * @param hasCoordination whether the node serves locks, leaders and cells
+ * @param routes adds the application's HTTP routes
+ */
+public record NodeDeclarations(
+        Map<String, Object> settings,
+        @Nullable TlsSettings tls,
+        List<EntityType<?>> entityTypes,
+        List<ConsumerDefinition<?>> consumers,
+        boolean hasCoordination,
+        BiConsumer<Node, Routes> routes) {
+
+    public NodeDeclarations {
+        // Map.copyOf would lose the order and reject null values.
+        settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
+        entityTypes = List.copyOf(entityTypes);
+        consumers = List.copyOf(consumers);
+    }
+
+    public static NodeDeclarations empty() {
+        return new NodeDeclarations(Map.of(), null, List.of(), List.of(), false, (node, routes) -> {});
+    }
+
+    /** Adds settings, replacing earlier values of the same keys. */
+    public NodeDeclarations withSettings(Map<String, ?> added) {
+        Map<String, Object> merged = new LinkedHashMap<>(settings);
+        merged.putAll(added);
+        return new NodeDeclarations(merged, tls, entityTypes, consumers, hasCoordination, routes);
+    }
+
+    public NodeDeclarations withTls(TlsSettings newTls) {
+        return new NodeDeclarations(settings, newTls, entityTypes, consumers, hasCoordination, routes);
+    }
+
+    public NodeDeclarations withEntityType(EntityType<?> type) {
+        return new NodeDeclarations(settings, tls, append(entityTypes, type), consumers, hasCoordination, routes);
+    }
+
+    /**
+     * Adds a consumer.
+     *
+     * @throws IllegalArgumentException if another consumer has the same name
+     */
+    public NodeDeclarations withConsumer(ConsumerDefinition<?> consumer) {
+        if (consumers.stream().anyMatch(other -> other.name().equals(consumer.name()))) {
+            throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
+        }
+        return new NodeDeclarations(settings, tls, entityTypes, append(consumers, consumer), hasCoordination, routes);
+    }
+
+    public NodeDeclarations withCoordination() {
+        return new NodeDeclarations(settings, tls, entityTypes, consumers, true, routes);
+    }
+
+    public NodeDeclarations withRoutes(BiConsumer<Node, Routes> newRoutes) {
+        return new NodeDeclarations(settings, tls, entityTypes, consumers, hasCoordination, newRoutes);
+    }
+
+    private static <T> List<T> append(List<T> list, T element) {
+        List<T> result = new ArrayList<>(list);
+        result.add(element);
+        return result;
+    }
+}

@@ -1,0 +1,83 @@
+package dev.muster.runtime.node;
+
+import dev.muster.membership.Membership;
+import dev.muster.membership.MembershipEvent;
+import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.Review;
+import dev.muster.runtime.shutdown.Closing;
+import dev.muster.runtime.timeline.Timeline;
+import dev.muster.sharding.Sharding;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Records membership events, downing decisions and shard movements in the node's timeline, and counts them for the metrics. Thread safe. */
+public final class TimelineRecorder {
+    private static final Duration SHARD_WATCH_INTERVAL = Duration.ofSeconds(1);
+
+    private final Sharding sharding;
+    private final Timeline timeline = new Timeline(Clock.systemUTC());
+    private final Map<Decision.Ground, Long> decided = new ConcurrentHashMap<>();
+    private volatile SortedMap<String, Integer> localShards = Collections.emptySortedMap();
+
+    public TimelineRecorder(Sharding sharding) {
+        this.sharding = sharding;
+    }
+
+    /** Starts recording, until {@code resources} is closed. */
+    public void start(ActorSystem<?> system, Membership membership, Closing resources) {
+        resources.add(membership.subscribe(event -> timeline.record("member", sentence(event))));
+        resources.add(membership.onDecision(decision -> {
+            decided.merge(decision.ground(), 1L, Long::sum);
+            timeline.record("downing", Review.of(decision).sentence());
+        }));
+        Cancellable watch = system.scheduler()
+                .scheduleAtFixedRate(
+                        SHARD_WATCH_INTERVAL, SHARD_WATCH_INTERVAL, this::recordShards, system.executionContext());
+        resources.add(watch::cancel);
+    }
+
+    public Timeline timeline() {
+        return timeline;
+    }
+
+    /** How often this node has decided to remove members, by the ground for it. */
+    public Map<String, Long> decisions() {
+        Map<String, Long> counts = new TreeMap<>();
+        for (Decision.Ground ground : Decision.Ground.values()) {
+            counts.put(ground.name().toLowerCase(Locale.ROOT), decided.getOrDefault(ground, 0L));
+        }
+        return counts;
+    }
+
+    /** Shards this node hosts by entity type, at most a second old. */
+    public SortedMap<String, Integer> localShards() {
+        return localShards;
+    }
+
+    private synchronized void recordShards() {
+        SortedMap<String, Integer> present = sharding.localShards();
+        present.forEach((type, count) -> {
+            int before = localShards.getOrDefault(type, 0);
+            if (before != count) {
+                timeline.record("shard", "this node hosts " + count + " shards of " + type + ", before " + before);
+            }
+        });
+        localShards = Collections.unmodifiableSortedMap(present);
+    }
+
+    private static String sentence(MembershipEvent event) {
+        String kind = event.getClass()
+                .getSimpleName()
+                .replaceAll("(?<=[a-z])(?=[A-Z])", " ")
+                .toLowerCase(Locale.ROOT);
+        return event.node().address() + " " + kind;
+    }
+}

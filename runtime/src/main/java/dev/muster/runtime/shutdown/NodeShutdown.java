@@ -1,0 +1,85 @@
+package dev.muster.runtime.shutdown;
+
+import dev.muster.membership.log.OneLineLogger;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+
+/**
+ * Stops a node in two steps. It first closes the sources of requests, such as web servers, while the node can still answer them. It then closes
+ * the node's own resources in reverse order of opening, which hands off the entities, leaves the cluster and stops the actor system. Thread safe.
+ */
+public final class NodeShutdown {
+    private static final Logger log = OneLineLogger.of(NodeShutdown.class);
+
+    /** Bounds the wait for an actor that does not stop. */
+    public static final Duration CLOSE_LIMIT = Duration.ofSeconds(24);
+
+    private final Callers callers;
+    private final Closing resources;
+    private volatile boolean isCloseRequested;
+
+    public NodeShutdown(ActorSystem<?> system, Closing resources) {
+        this.callers = Callers.of(system);
+        this.resources = resources;
+    }
+
+    /** Registers a source of requests to close in the first step. */
+    public void closeFirst(AutoCloseable caller) {
+        callers.add(caller);
+    }
+
+    /** Runs both steps and returns when the node has stopped. */
+    public void close() {
+        isCloseRequested = true;
+        callers.close().join();
+        resources.close();
+    }
+
+    /** Returns whether the application has called {@link #close}. */
+    public boolean isCloseRequested() {
+        return isCloseRequested;
+    }
+
+    /** Returns whether the first step has begun, either through {@link #close} or because the JVM is exiting. */
+    public boolean hasBegun() {
+        return callers.isClosing();
+    }
+
+    /** Leaves the cluster in good order and stops the actor system, within {@code limit}; also in a thread that was interrupted before. */
+    public static void leave(ActorSystem<?> system, Duration limit) {
+        boolean wasInterrupted = Thread.interrupted();
+        long deadlineNanos = System.nanoTime() + limit.toNanos();
+        CompletionStage<Done> left =
+                CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.actorSystemTerminateReason());
+        await(left, limit.toNanos() * 3 / 4, "the node did not leave in good order");
+        // Terminating in the ordinary way would wait for the shutdown that has just been given up.
+        ((ExtendedActorSystem) system.classicSystem()).finalTerminate();
+        awaitEnd(system, deadlineNanos - System.nanoTime());
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Waits until the actor system has stopped, or says that it has not. */
+    static void awaitEnd(ActorSystem<?> system, long nanos) {
+        await(system.getWhenTerminated(), nanos, "the actor system did not stop in time");
+    }
+
+    private static void await(CompletionStage<?> end, long nanos, String otherwise) {
+        try {
+            end.toCompletableFuture().get(Math.max(0, nanos), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            log.warn(otherwise, e);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Stops a node in order, and exits the process when a node cannot continue. */
+@NullMarked
+package dev.muster.runtime.shutdown;
+
+import org.jspecify.annotations.NullMarked;

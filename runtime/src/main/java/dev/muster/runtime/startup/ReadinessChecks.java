@@ -1,0 +1,72 @@
+package dev.muster.runtime.startup;
+
+import dev.muster.membership.Member;
+import dev.muster.membership.Membership;
+import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.JournalFiles;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.health.Readiness;
+import dev.muster.runtime.node.NodeComponents;
+import dev.muster.sharding.threads.EntityThreads;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The built-in conditions that must hold for a node to be ready. */
+final class ReadinessChecks {
+    private ReadinessChecks() {}
+
+    /**
+     * Adds the checks to the node's {@link Readiness}.
+     *
+     * @param caughtUp completes when the node has the replicated data of the other members
+     */
+    static void register(NodeComponents node, boolean needsJournal, CompletableFuture<Void> caughtUp) {
+        Readiness readiness = node.readiness();
+        ActorSystem<?> system = node.system();
+        readiness.require("member-up", () -> memberFault(system, node.membership()));
+        readiness.require(
+                "lease",
+                () -> node.lease().isValid() ? Optional.empty() : Optional.of("too few members hear this node"));
+        readiness.require(
+                "entities",
+                () -> node.sharding().isReady()
+                        ? Optional.empty()
+                        : Optional.of("the cluster does not know yet that this node hosts entities"));
+        readiness.require("entity-threads", EntityThreads.of(system)::saturation);
+        readiness.require(
+                "replicated-data",
+                () -> caughtUp.isDone()
+                        ? Optional.empty()
+                        : Optional.of("this node does not have all yet that the others have"));
+        if (needsJournal) {
+            readiness.require(
+                    "journal-writable",
+                    () -> journalFault(system, node.settings().storage()));
+        }
+        readiness.require(
+                "staying", () -> node.shutdown().hasBegun() ? Optional.of("this node leaves") : Optional.empty());
+    }
+
+    private static Optional<String> memberFault(ActorSystem<?> system, Membership membership) {
+        if (system.whenTerminated().isCompleted()) {
+            return Optional.of("the actor system has stopped");
+        }
+        Member.Status status = membership.self().status();
+        return status == Member.Status.UP ? Optional.empty() : Optional.of("this member is " + status);
+    }
+
+    private static Optional<String> journalFault(ActorSystem<?> system, NodeSettings.Storage storage) {
+        Path journal = storage.data().resolve(JournalFiles.NAME);
+        boolean isFile = storage.store() == NodeSettings.Storage.Store.SQLITE;
+        return StoreHealth.of(system).faults().stream()
+                .findFirst()
+                .map(StoreFault::sentence)
+                .or(() -> isFile && !Files.isWritable(journal)
+                        ? Optional.of("cannot write to " + journal)
+                        : Optional.empty());
+    }
+}

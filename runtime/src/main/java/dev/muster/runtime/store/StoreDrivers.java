@@ -1,0 +1,42 @@
+package dev.muster.runtime.store;
+
+import dev.muster.runtime.NodeSettings.Storage.Store;
+import dev.muster.runtime.StartFailure;
+import java.util.Locale;
+
+/** The drivers of the stores, of which a program may have brought both, one or none. */
+public final class StoreDrivers {
+    private StoreDrivers() {}
+
+    /**
+     * Looks for the driver of a store that a node is going to use.
+     *
+     * @throws StartFailure if it is not on the class path
+     */
+    public static void require(Store store) {
+        if (isThere(store)) {
+            return;
+        }
+        Store other = store == Store.SQLITE ? Store.CASSANDRA : Store.SQLITE;
+        throw new StartFailure("this node stores something, and muster.store is " + name(store)
+                + ", whose driver is not on the class path; add the dependency dev.muster:muster-" + name(store)
+                + (isThere(other) ? ", or set muster.store to " + name(other) : ""));
+    }
+
+    private static boolean isThere(Store store) {
+        String driver = switch (store) {
+            case SQLITE -> "org.sqlite.JDBC";
+            case CASSANDRA -> "com.datastax.oss.driver.api.core.CqlSession";
+        };
+        try {
+            Class.forName(driver, false, StoreDrivers.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException missing) {
+            return false;
+        }
+    }
+
+    private static String name(Store store) {
+        return store.name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,65 @@
+package dev.muster.runtime.store;
+
+import dev.muster.persistence.cassandra.CassandraStoreReader;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.sqlite.SqliteStoreReader;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.sharding.startup.StoreView;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+
+/** Opens a reader for the store that a node is configured with. */
+public final class StoreReaders {
+    private StoreReaders() {}
+
+    /** Opens a reader for one task; the caller closes it. */
+    public static StoreReader open(ClassicActorSystemProvider system, NodeSettings settings) {
+        ExtendedActorSystem classic = (ExtendedActorSystem) system.classicSystem();
+        return settings.storage().store() == NodeSettings.Storage.Store.SQLITE
+                ? new SqliteStoreReader(classic)
+                : new CassandraStoreReader(classic);
+    }
+
+    /** The same for the start-up checks, whose module does not know the stores. */
+    public static StoreView view(ClassicActorSystemProvider system, NodeSettings settings) {
+        return new View(open(system, settings));
+    }
+
+    private record View(StoreReader reader) implements StoreView {
+        @Override
+        public Optional<Object> state(String persistenceId) {
+            return reader.state(persistenceId).map(StoreReader.State::value);
+        }
+
+        @Override
+        public StateIds stateIds(String entityType, Optional<String> after) {
+            StoreReader.StateIds page = reader.stateIds(entityType, after);
+            return new StateIds(page.ids(), page.next());
+        }
+
+        @Override
+        public Optional<SelectedSnapshot> snapshot(String persistenceId) {
+            return reader.snapshot(persistenceId);
+        }
+
+        @Override
+        public long highest(String persistenceId) {
+            return reader.highest(persistenceId);
+        }
+
+        @Override
+        public void replay(
+                String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into) {
+            reader.replay(persistenceId, fromSequenceNr, toSequenceNr, into);
+        }
+
+        @Override
+        public void close() {
+            reader.close();
+        }
+    }
+}

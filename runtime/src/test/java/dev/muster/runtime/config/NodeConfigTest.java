@@ -1,0 +1,209 @@
+package dev.muster.runtime.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.runtime.ClusterTimings;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.Profile;
+import dev.muster.runtime.Tally;
+import dev.muster.runtime.join.Hello;
+import dev.muster.runtime.join.JoinCheck;
+import dev.muster.runtime.log.PekkoLog;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.ProtocolTable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.cluster.ClusterSettings;
+import org.apache.pekko.cluster.Invalid;
+import org.apache.pekko.cluster.JoinConfigCompatChecker$;
+import org.apache.pekko.cluster.Valid$;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class NodeConfigTest {
+    private static final Config REFERENCE = ConfigFactory.defaultReference();
+
+    @ParameterizedTest
+    @EnumSource(Profile.class)
+    void every_tuned_key_is_one_that_pekko_reads(Profile profile) {
+        assertThat(NodeConfig.tuned(profile.timings()).keySet())
+                .map(key ->
+                        key.replaceFirst("(\\.phases\\..*)\\.timeout$", "$1")) // each phase of a shutdown may have one
+                .allMatch(REFERENCE::hasPathOrNull);
+    }
+
+    @Test
+    void the_profile_reaches_pekko_and_a_file_may_fine_tune_it() {
+        Config config = configOf("muster.profile = lan", "pekko.cluster.gossip-interval = 7 s");
+
+        assertThat(config.getDuration("pekko.cluster.seed-node-timeout"))
+                .isEqualTo(ClusterTimings.lan().seedTimeout());
+        assertThat(config.getDuration("pekko.cluster.gossip-interval")).isEqualTo(Duration.ofSeconds(7));
+    }
+
+    @Test
+    void who_names_loggers_gets_those_and_all_that_pekko_says() {
+        assertThat(configOf("", "").getStringList("pekko.loggers")).containsExactly(PekkoLog.class.getName());
+
+        Config own = configOf("", "pekko.loggers = [shop.Log]");
+
+        assertThat(own.getStringList("pekko.loggers")).containsExactly("shop.Log");
+        assertThat(own.getBoolean("pekko.use-slf4j")).isTrue();
+    }
+
+    @Test
+    void a_file_may_take_parts_of_it_from_elsewhere() {
+        String shared = "shared { loglevel = DEBUG, loggers = [shop.Log] }\n";
+
+        Config whole = configOf("", shared + "pekko = ${shared}");
+        Config merged = configOf("", shared + "pekko = ${shared}\npekko { loglevel = ERROR }");
+        Config part = configOf("", shared + "pekko.loggers = ${shared.loggers}");
+        Config absent = configOf("", shared + "pekko.loggers = ${?shared.none}");
+
+        assertThat(whole.getStringList("pekko.loggers")).containsExactly("shop.Log");
+        assertThat(merged.getStringList("pekko.loggers")).containsExactly("shop.Log");
+        assertThat(merged.getString("pekko.loglevel")).isEqualTo("ERROR");
+        assertThat(part.getStringList("pekko.loggers")).containsExactly("shop.Log");
+        assertThat(absent.getStringList("pekko.loggers")).containsExactly(PekkoLog.class.getName());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "lan"})
+    void the_profile_counts_for_failure_detection_and_downing_alike(String profile) {
+        Config config = configOf("muster.profile = " + profile, "");
+
+        assertThat(config.getString("muster.swim.profile")).isEqualTo(profile);
+        assertThat(config.getString("muster.downing.profile")).isEqualTo(profile);
+    }
+
+    @Test
+    void the_environment_may_give_failure_detection_and_downing_another_profile() {
+        Config config = configOf(
+                "muster.profile = lan",
+                "",
+                Map.of("MUSTER_SWIM_PROFILE", "wan", "MUSTER_DOWNING_PROFILE", "wan", "MUSTER_PROFILE", "local"));
+
+        assertThat(config.getString("muster.profile")).isEqualTo("lan");
+        assertThat(config.getString("muster.swim.profile")).isEqualTo("wan");
+        assertThat(config.getString("muster.downing.profile")).isEqualTo("wan");
+    }
+
+    @Test
+    void however_a_profile_is_written_nodes_that_have_it_may_join_each_other() {
+        Config here = configOf("muster.profile = lan", "");
+        Config there = configOf("", "", Map.of("MUSTER_PROFILE", "LAN"));
+
+        assertThat(new JoinCheck().check(there, here)).isEqualTo(Valid$.MODULE$);
+    }
+
+    @Test
+    void who_joins_is_not_told_passwords() {
+        Config asked =
+                ConfigFactory.parseString("muster { shards = 1, tls.password = x }, javax.net.ssl.keyStorePassword = x,"
+                        + " datastax-java-driver.advanced.auth-provider.password = x");
+
+        assertThat(JoinConfigCompatChecker$.MODULE$
+                        .removeSensitiveKeys(asked, new ClusterSettings(configOf("", ""), "demo"))
+                        .mkString(" "))
+                .isEqualTo("muster.shards");
+    }
+
+    @Test
+    void what_muster_depends_on_cannot_be_switched_off_by_a_file() {
+        Config config = configOf(
+                "muster.profile = local",
+                "pekko.actor.allow-java-serialization = on, pekko.cluster.downing-provider-class = \"\","
+                        + " pekko.actor.provider = local");
+
+        assertThat(config.getBoolean("pekko.actor.allow-java-serialization")).isFalse();
+        assertThat(config.getString("pekko.actor.provider")).isEqualTo("cluster");
+        assertThat(config.getString("pekko.cluster.downing-provider-class"))
+                .isEqualTo("dev.muster.membership.internal.MusterDowning");
+    }
+
+    @Test
+    void a_file_cannot_widen_the_address_that_is_bound() {
+        Config config = configOf(
+                "muster.port = 7001",
+                "pekko.remote.artery.bind.hostname = 0.0.0.0, pekko.remote.artery.bind.port = 7002");
+
+        assertThat(config.getString("pekko.remote.artery.bind.hostname")).isEqualTo("127.0.0.1");
+        assertThat(config.getInt("pekko.remote.artery.bind.port")).isEqualTo(7001);
+    }
+
+    @Test
+    void weight_and_zone_reach_the_other_members_as_roles_beside_those_that_were_set() {
+        Config config = configOf("muster { roles = [web], weight = 3, zone = eu-1a }", "pekko.cluster.roles = [other]");
+
+        assertThat(config.getStringList("pekko.cluster.roles"))
+                .contains("muster-weight-3", "muster-zone-eu-1a", "web")
+                .doesNotContain("other");
+    }
+
+    @Test
+    void the_types_that_a_node_hosts_reach_the_other_members_beside_its_other_roles() {
+        Config config = NodeConfig.withTypes(
+                configOf("muster { roles = [web], weight = 3 }", ""), List.of(EntityType.of(Tally.class, Tally::new)));
+
+        assertThat(config.getStringList("pekko.cluster.roles"))
+                .contains("muster-weight-3", "muster:hosts:Tally", "web");
+    }
+
+    @Test
+    void how_large_a_message_a_node_takes_reaches_the_other_members() {
+        assertThat(configOf("", "").getStringList("pekko.cluster.roles")).contains("muster:takes:16777216");
+        assertThat(configOf("", "", Map.of("MUSTER_LARGEST_MESSAGE", "1 MiB")).getStringList("pekko.cluster.roles"))
+                .contains("muster:takes:1048576");
+    }
+
+    @Test
+    void an_address_to_listen_at_is_not_the_one_to_be_known_by() {
+        Config config = configOf(
+                "muster { host = 127.0.0.2, port = 7001, bind-host = 127.0.0.3, bind-port = 7002 }",
+                "pekko.remote.artery.advanced.tcp.outbound-client-hostname = 127.0.0.2");
+
+        assertThat(config.getString("pekko.remote.artery.canonical.hostname")).isEqualTo("127.0.0.2");
+        assertThat(config.getInt("pekko.remote.artery.canonical.port")).isEqualTo(7001);
+        assertThat(config.getString("pekko.remote.artery.bind.hostname")).isEqualTo("127.0.0.3");
+        assertThat(config.getInt("pekko.remote.artery.bind.port")).isEqualTo(7002);
+        assertThat(config.getString("pekko.remote.artery.advanced.tcp.outbound-client-hostname"))
+                .isEqualTo("127.0.0.2");
+    }
+
+    @Test
+    void pekko_refuses_a_join_over_another_journal() {
+        Config here = NodeConfig.withJournal(configOf("", ""), new Hello.Journal("aa", "/one"));
+        Config there = NodeConfig.withJournal(configOf("", ""), new Hello.Journal("bb", "/two"));
+
+        assertThat(new JoinCheck().check(here, here)).isEqualTo(Valid$.MODULE$);
+        assertThat(new JoinCheck().check(there, here)).isInstanceOf(Invalid.class);
+    }
+
+    @Test
+    void timings_that_contradict_each_other_are_refused() {
+        Duration second = Duration.ofSeconds(1);
+        Duration brief = Duration.ofMillis(100);
+
+        assertThatThrownBy(() -> new ClusterTimings(brief, second, second, second))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("acceptablePause must be longer than heartbeatInterval, was PT1S <= PT1S");
+    }
+
+    private static Config configOf(String builder, String file) {
+        return configOf(builder, file, Map.of());
+    }
+
+    private static Config configOf(String builder, String file, Map<String, String> environment) {
+        Config application = ConfigFactory.parseString(file);
+        Config merged = SettingsReader.ofClassPath()
+                .merge(ConfigFactory.parseString("muster.cluster-name = demo\n" + builder), application, environment);
+        NodeSettings settings = SettingsReader.read(merged, null);
+        return NodeConfig.of(settings, merged, application, ProtocolTable.of(List.of()));
+    }
+}
