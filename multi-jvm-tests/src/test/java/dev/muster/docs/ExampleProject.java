@@ -38,12 +38,10 @@ final class ExampleProject {
     private static final Pattern PACKAGE = Pattern.compile("(?m)^package ([\\w.]+);");
     private static final Pattern TOP_LEVEL_CLASS = Pattern.compile("(?m)^(?:public )?(?:final )?class (\\w+)");
 
-    private final Path directory;
     private final Path classes;
     private final List<String> classNames;
 
-    private ExampleProject(Path directory, Path classes, List<String> classNames) {
-        this.directory = directory;
+    private ExampleProject(Path classes, List<String> classNames) {
         this.classes = classes;
         this.classNames = classNames;
     }
@@ -70,7 +68,7 @@ final class ExampleProject {
                     .withFailMessage("The examples do not compile:%n%s", messages)
                     .isTrue();
         }
-        return new ExampleProject(directory, classes, List.copyOf(files.keySet()));
+        return new ExampleProject(classes, List.copyOf(files.keySet()));
     }
 
     /** Runs the classes named {@code *Test}, fails if one of their tests does, and returns how many passed. */
@@ -102,7 +100,7 @@ final class ExampleProject {
     }
 
     /** Writes a runnable jar, whose manifest refers to the compiled classes and their libraries. */
-    void packageJar(String path, String mainClass) throws IOException {
+    void packageJar(Path jar, String mainClass) throws IOException {
         List<Path> entries = new ArrayList<>(List.of(classes));
         Stream.of(CLASS_PATH.split(File.pathSeparator)).map(Path::of).forEach(entries::add);
         Manifest manifest = new Manifest();
@@ -112,7 +110,8 @@ final class ExampleProject {
         attributes.put(
                 Attributes.Name.CLASS_PATH,
                 entries.stream().map(entry -> entry.toUri().toString()).collect(joining(" ")));
-        new JarOutputStream(Files.newOutputStream(directory.resolve(path)), manifest).close();
+        Files.createDirectories(jar.getParent());
+        new JarOutputStream(Files.newOutputStream(jar), manifest).close();
     }
 
     private static String classNameOf(String source) {

@@ -30,7 +30,7 @@ class ReadmeTest {
 
     @Test
     void the_program_prints_the_output_shown() throws Exception {
-        project.packageJar("example.jar", "Main");
+        project.packageJar(directory.resolve("example.jar"), "Main");
 
         String output = Subprocess.run(
                 directory, List.of(Subprocess.JDK_BIN.resolve("java").toString(), "-jar", "example.jar"));

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,23 +35,25 @@ class TutorialTest {
     @TempDir
     Path directory;
 
-    private ExampleProject project;
+    private static ExampleProject project;
 
-    @BeforeEach
-    void compile() throws IOException {
+    @BeforeAll
+    static void compile(@TempDir Path buildDirectory) throws IOException {
         List<String> sources = new ArrayList<>();
         for (Path template : Checkout.files(ARCHETYPE, ".java")) {
             sources.add(Checkout.read(template).replace("${package}", "com.example"));
         }
         sources.addAll(TUTORIAL.code("java"));
-        project = ExampleProject.compile(directory, sources);
+        project = ExampleProject.compile(buildDirectory, sources);
     }
 
     @Test
     void the_stated_number_of_unit_tests_pass() throws Exception {
         long passed = project.runTests();
 
-        assertThat(TUTORIAL.text()).containsOnlyOnce("Tests run: " + passed + ", Failures: 0");
+        assertThat(MarkdownPage.codeSpans(TUTORIAL.prose()))
+                .filteredOn(span -> span.startsWith("Tests run:"))
+                .containsExactly("Tests run: " + passed + ", Failures: 0");
     }
 
     @Test
@@ -67,7 +69,7 @@ class TutorialTest {
 
     private void assertCommandsPrintOutputShown(MarkdownPage steps) throws Exception {
         assumeTrue(isOnPath("bash") && isOnPath("curl"), "needs bash and curl");
-        project.packageJar("target/shop.jar", "com.example.Main");
+        project.packageJar(directory.resolve("target/shop.jar"), "com.example.Main");
         // The tutorial appends a node's number to 808 for its HTTP port, and to 735 for its cluster port.
         int webPrefix = freePortPrefix(2000, 2500);
         int clusterPrefix = freePortPrefix(2500, 3000);
