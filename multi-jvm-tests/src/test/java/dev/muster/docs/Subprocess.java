@@ -16,6 +16,11 @@ final class Subprocess {
 
     private static final long TIMEOUT_MINUTES = 4;
 
+    /** These JVMs spend most of their short lives loading classes. */
+    private static final String FAST_STARTUP =
+            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -XX:MetaspaceSize=128m"
+                    + " -XX:+IgnoreUnrecognizedVMOptions -XX:-BytecodeVerificationRemote";
+
     private Subprocess() {}
 
     /** Returns the standard output of the command, and fails unless it exits with 0. */
@@ -29,7 +34,7 @@ final class Subprocess {
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> name.startsWith("MUSTER_"));
         environment.merge("PATH", JDK_BIN.toString(), (path, jdk) -> jdk + File.pathSeparator + path);
-        environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m");
+        environment.put("JDK_JAVA_OPTIONS", FAST_STARTUP);
         environment.put("no_proxy", "127.0.0.1");
 
         Process process = builder.start();
