@@ -18,8 +18,7 @@ final class Subprocess {
 
     /** These JVMs spend most of their short lives loading classes. */
     private static final String FAST_STARTUP =
-            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -XX:MetaspaceSize=128m"
-                    + " -XX:+IgnoreUnrecognizedVMOptions -XX:-BytecodeVerificationRemote";
+            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -XX:MetaspaceSize=128m";
 
     private Subprocess() {}
 
