@@ -1,8 +1,8 @@
--- The tables of Muster's store on Cassandra. ${keyspace} and ${replication} stand for what you choose.
+-- The schema of Muster's Cassandra store, for keyspace ${keyspace} with replication ${replication}.
 CREATE KEYSPACE IF NOT EXISTS ${keyspace} WITH replication = ${replication};
 
--- What this store is: its identity tells it from another of the same name, partition_events says after how many events of one id
--- a new partition begins. Neither may change once there are events.
+-- Metadata of the store. identity distinguishes it from another store with the same name. partition_events is the
+-- number of events of one persistence id per partition. Neither may change once events are stored.
 CREATE TABLE IF NOT EXISTS ${keyspace}.store (
     name text PRIMARY KEY,
     version int,
@@ -10,7 +10,7 @@ CREATE TABLE IF NOT EXISTS ${keyspace}.store (
     partition_events bigint,
     made_second bigint);
 
--- The static columns are the head of a partition, which each write compares and replaces.
+-- The journal. The static columns are the partition header, which each write updates by compare-and-set.
 CREATE TABLE IF NOT EXISTS ${keyspace}.event (
     persistence_id text,
     partition_nr bigint,
@@ -52,7 +52,7 @@ CREATE TABLE IF NOT EXISTS ${keyspace}.state (
     serializer_manifest text,
     payload blob);
 
--- Which entities have stored events in which second, for those who read the events of a whole type.
+-- An index of the entities that stored events in each second, for reading the events of a whole entity type.
 CREATE TABLE IF NOT EXISTS ${keyspace}.news (
     entity_type text,
     second bigint,
@@ -68,12 +68,12 @@ CREATE TABLE IF NOT EXISTS ${keyspace}.news_second (
     second bigint,
     PRIMARY KEY ((entity_type, day), second));
 
--- Up to which second readers have closed the news of a type: nothing is added there any more.
+-- The second up to which readers have closed the index of each entity type. No entries are added to closed seconds.
 CREATE TABLE IF NOT EXISTS ${keyspace}.news_closed (
     entity_type text PRIMARY KEY,
     second bigint);
 
--- Which cluster of a name is the present one, and which runs of nodes count in it. Earlier releases pass over it.
+-- The current cluster for each cluster name, with its voting and removed nodes. Earlier releases ignore this table.
 CREATE TABLE IF NOT EXISTS ${keyspace}.cluster_record (
     name text PRIMARY KEY,
     revision bigint,
@@ -84,5 +84,5 @@ CREATE TABLE IF NOT EXISTS ${keyspace}.cluster_record (
 INSERT INTO ${keyspace}.store (name, version, identity, partition_events, made_second)
 VALUES ('muster', 2, uuid(), 10000, ${second}) IF NOT EXISTS;
 
--- Tables of version 1 had no news_closed.
+-- Upgrades schema version 1, which lacked only news_closed.
 UPDATE ${keyspace}.store SET version = 2 WHERE name = 'muster' IF version = 1;

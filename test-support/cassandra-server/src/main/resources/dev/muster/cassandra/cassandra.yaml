@@ -1,4 +1,4 @@
-# A server for tests and development: small, quick to start, and only on loopback.
+# Configures a small Cassandra server for tests and development that starts quickly and listens only on loopback.
 cluster_name: Muster
 partitioner: org.apache.cassandra.dht.Murmur3Partitioner
 endpoint_snitch: SimpleSnitch
@@ -7,7 +7,7 @@ listen_address: ${host}
 rpc_address: ${host}
 storage_port: ${storage-port}
 native_transport_port: ${port}
-# By default a small heap stops listening to a client that repeats one large request.
+# With the default limits and a small heap, the server stops reading from a client that retries one large request.
 native_transport_max_request_data_in_flight: 64MiB
 native_transport_max_request_data_in_flight_per_ip: 64MiB
 seed_provider:

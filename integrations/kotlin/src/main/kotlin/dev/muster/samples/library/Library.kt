@@ -3,7 +3,7 @@ package dev.muster.samples.library
 import dev.muster.runtime.Node
 import java.nio.file.Path
 
-/** Configures a node of the library that keeps its data in [folder]. */
+/** Configures a library node that stores its data in the directory [folder]. */
 fun library(folder: Path): Node.Builder =
     Node.named("library")
         .data(folder)

@@ -3,7 +3,7 @@ package dev.muster.samples.library
 import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Request
 
-/** A member of the library, with the ten latest notices. */
+/** A library member. The entity keeps the member's ten most recent notices. */
 class Member : DurableEntity<Member, Member.Inbox>(Inbox()) {
     data class Inbox(val notices: List<String> = emptyList())
 

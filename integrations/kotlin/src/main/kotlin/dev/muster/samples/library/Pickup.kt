@@ -4,7 +4,7 @@ import dev.muster.sharding.Request
 import dev.muster.sharding.Workflow
 import java.time.Duration
 
-/** Lends a book that was ordered online, and puts it back unless the member collects it within three days. */
+/** A workflow that lends a book ordered online, and returns it unless the member collects it within three days. */
 class Pickup : Workflow<Pickup, Pickup.Plan>() {
     data class Plan(val book: String, val member: MemberId, val desk: Int? = null)
 
