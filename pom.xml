@@ -63,7 +63,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <muster.module>dev.muster</muster.module>
 
-    <!-- Where the sources are and who answers for a release: the profile central demands them. -->
+    <!-- The source repository and the person responsible for a release. The central profile requires them. -->
     <muster.url/>
     <muster.scm>scm:git:${muster.url}.git</muster.scm>
     <muster.developer.name/>
@@ -82,7 +82,7 @@
     <jna.version>5.17.0</jna.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
-    <!-- The hooks of Jazzer's agent slow down all tests of a module; true when its fuzzer runs. -->
+    <!-- The instrumentation of Jazzer's agent slows down all tests of a module, so this is true only while fuzzing. -->
     <jazzer.hooks>false</jazzer.hooks>
     <jazzer.version>0.30.0</jazzer.version>
     <lincheck.version>3.7</lincheck.version>
@@ -99,25 +99,27 @@
     <surefire.version>3.6.1</surefire.version>
     <sqlite.version>3.54.1.0</sqlite.version>
 
-    <!-- Empty, so that a run without coverage still resolves the late property. -->
+    <!-- Empty by default, so that the late-bound property also resolves in a build without coverage. -->
     <argLine/>
     <!-- A failed test is rerun once and reported as flaky if it then passes. RerunPolicy exempts deterministic tests. -->
     <failsafe.rerunFailingTestsCount>1</failsafe.rerunFailingTestsCount>
     <surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount>
     <skipTests>false</skipTests>
     <api.update>false</api.update>
-    <!-- Which tests run, by tag. The profiles slow and chaos run the excluded ones. -->
+    <!-- Selects tests by tag. The slow and chaos profiles run the excluded ones. -->
     <muster.test.excluded>slow,chaos</muster.test.excluded>
     <muster.test.groups/>
-    <!-- What javac may complain about, beside Error Prone: everything but what generated or foreign code causes. -->
+    <!-- The javac lint warnings used in addition to Error Prone: all except those caused by generated or
+         third-party code. -->
     <muster.lint>-Xlint:all,-processing,-serial,-classfile</muster.lint>
 
     <muster.nullaway>-XepOpt:NullAway:OnlyNullMarked=true</muster.nullaway>
-    <!-- How many JVMs run tests at once: most tests wait more than they compute. -->
+    <!-- The number of test JVMs that run in parallel. Most tests spend more time waiting than computing. -->
     <muster.test.forks>4</muster.test.forks>
-    <!-- They are short of processors and do not live long: what the second compiler saves costs more than it brings. -->
+    <!-- Test JVMs are short-lived and compete for processors, so the C2 compiler costs more time than it saves. -->
     <muster.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</muster.test.jvm>
-    <!-- JDK 24 and later warn about native access (SQLite, Pekko's buffers) unless it is granted; 17 knows no such flag. -->
+    <!-- JDK 24 and later warn about native access (SQLite, Pekko's buffers) unless it is enabled. JDK 17 rejects
+         the flags. -->
     <muster.test.native/>
   </properties>
 
@@ -174,7 +176,7 @@
         <artifactId>muster-cassandra-server</artifactId>
         <version>${revision}</version>
         <exclusions>
-          <!-- They belong to the server's own process. -->
+          <!-- These dependencies belong only in the Cassandra server's own process. -->
           <exclusion>
             <groupId>*</groupId>
             <artifactId>*</artifactId>
@@ -251,7 +253,7 @@
         <artifactId>java-driver-core</artifactId>
         <version>${cassandra.driver.version}</version>
         <exclusions>
-          <!-- A native clock and process id, which the driver does without. -->
+          <!-- Provides a native clock and process id, which the driver does not need. -->
           <exclusion>
             <groupId>com.github.jnr</groupId>
             <artifactId>*</artifactId>
@@ -278,7 +280,7 @@
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
       </dependency>
-      <!-- Pekko's streams and Cassandra's driver want different ones. -->
+      <!-- Pekko Streams and the Cassandra driver depend on different versions. -->
       <dependency>
         <groupId>org.reactivestreams</groupId>
         <artifactId>reactive-streams</artifactId>
@@ -424,7 +426,7 @@
                 <rules>
                   <requireJavaVersion>
                     <version>[17,)</version>
-                    <message>Muster is built with JDK 17 or later.</message>
+                    <message>Building Muster requires JDK 17 or later.</message>
                   </requireJavaVersion>
                   <requireMavenVersion>
                     <version>[3.8.7,)</version>
@@ -463,7 +465,7 @@
             <excludedGroups>${muster.test.excluded}</excludedGroups>
             <groups>${muster.test.groups}</groups>
             <systemPropertyVariables>
-              <!-- A test that a host stall disturbed uses up its one rerun; a second stall fails the build. -->
+              <!-- A test that fails because the host stalled uses up its one rerun; a second stall fails the build. -->
               <cluster.on-stall>fail</cluster.on-stall>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
@@ -545,7 +547,8 @@
             <systemPropertyVariables>
               <jazzer.hooks>${jazzer.hooks}</jazzer.hooks>
               <api.update>${api.update}</api.update>
-              <!-- Pekko's test kits give up after 3 s, and 10 s for the end of a system: too soon for a busy machine. -->
+              <!-- Pekko's test kits time out after 3 s, or 10 s for system shutdown, which is too short on a busy
+                   machine. -->
               <pekko.actor.testkit.typed.single-expect-default>1m</pekko.actor.testkit.typed.single-expect-default>
               <pekko.actor.testkit.typed.system-shutdown-default>2m</pekko.actor.testkit.typed.system-shutdown-default>
               <pekko.test.single-expect-default>1m</pekko.test.single-expect-default>
@@ -692,7 +695,7 @@
         </property>
       </activation>
       <properties>
-        <!-- Such a build is for somebody who waits: it neither compiles the tests nor checks the format. -->
+        <!-- A build that skips tests should be fast, so it neither compiles the tests nor checks the formatting. -->
         <maven.test.skip>true</maven.test.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
@@ -704,7 +707,7 @@
           <exists>${basedir}/src/main/javadoc/README.txt</exists>
         </file>
       </activation>
-      <!-- Maven Central wants sources and Javadoc beside every jar, and takes a note in their place. -->
+      <!-- Maven Central requires sources and Javadoc for every jar, but accepts a README as a placeholder. -->
       <build>
         <resources>
           <resource>
@@ -744,7 +747,7 @@
       </build>
     </profile>
     <profile>
-      <!-- All that Maven Central asks for; packaging/try-release runs it into a folder. -->
+      <!-- Builds everything that Maven Central requires. packaging/try-release runs this profile without uploading. -->
       <id>central</id>
       <build>
         <plugins>
@@ -774,13 +777,13 @@
                     <requireProperty>
                       <property>muster.developer.name</property>
                       <regex>.*\S.*</regex>
-                      <message>Set muster.developer.name to who answers for the release.</message>
+                      <message>Set muster.developer.name to the name of the person responsible for the release.</message>
                       <regexMessage>Set muster.developer.name to who answers for the release.</regexMessage>
                     </requireProperty>
                     <requireProperty>
                       <property>muster.developer.email</property>
                       <regex>\S+@\S+</regex>
-                      <message>Set muster.developer.email to where they are reached.</message>
+                      <message>Set muster.developer.email to the email address of the person responsible for the release.</message>
                       <regexMessage>Set muster.developer.email to where they are reached.</regexMessage>
                     </requireProperty>
                     <requireProperty>
@@ -818,7 +821,7 @@
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
             <configuration>
-              <!-- Each POM stands alone, with values in place of properties. -->
+              <!-- Flattens each published POM, so that it has no parent and no unresolved properties. -->
               <flattenMode>ossrh</flattenMode>
             </configuration>
           </plugin>

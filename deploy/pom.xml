@@ -19,7 +19,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- What fabric8's model is written for. -->
+      <!-- The version that fabric8's Kubernetes model is built against. -->
       <dependency>
         <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>

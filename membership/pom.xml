@@ -9,7 +9,7 @@
 
   <artifactId>muster-membership</artifactId>
   <name>Muster Membership</name>
-  <description>Who is in the cluster and who can be reached, and the bounded wire frames other modules share.</description>
+  <description>Cluster formation, failure detection and downing, and the size-limited wire frames that other modules share.</description>
 
   <properties>
     <muster.module>dev.muster.membership</muster.module>

@@ -9,7 +9,7 @@
 
   <artifactId>muster-multi-jvm-testkit</artifactId>
   <name>Muster Multi-JVM Test Kit</name>
-  <description>A JUnit 5 kit that runs clusters of real JVMs, and our own suites on it.</description>
+  <description>A JUnit 5 test kit that runs clusters of real JVMs, and Muster's own suites that use it.</description>
 
   <properties>
     <muster.module>dev.muster.testkit</muster.module>
@@ -21,7 +21,7 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The upgrade tests compile and run an earlier release, which uses it. -->
+    <!-- The upgrade tests compile and run an earlier release, which needs this dependency. -->
     <dependency>
       <groupId>com.cronutils</groupId>
       <artifactId>cron-utils</artifactId>
@@ -45,7 +45,7 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-harness</artifactId>
     </dependency>
-    <!-- For ApiTest, as is the starter. -->
+    <!-- ApiTest needs this module and the Spring Boot starter. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-micrometer</artifactId>

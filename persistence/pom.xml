@@ -34,7 +34,7 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
     </dependency>
-    <!-- Reads the arguments of the commands that work on a store; no node loads it. -->
+    <!-- Parses the arguments of the store commands. Nodes never load it. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>

@@ -9,14 +9,14 @@
 
   <artifactId>muster-runtime</artifactId>
   <name>Muster Runtime</name>
-  <description>One node in one call: settings, cluster, entities, replicated data, journal, health, metrics, web.</description>
+  <description>Starts a Muster node with one call: configuration, clustering, entities, replicated data, persistence, health checks, metrics and an HTTP server.</description>
 
   <properties>
     <muster.module>dev.muster.runtime</muster.module>
   </properties>
 
   <dependencies>
-    <!-- Only to change levels, where the application logs through it. -->
+    <!-- Used only to change log levels if the application logs through Logback. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
@@ -41,7 +41,7 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-crdt</artifactId>
     </dependency>
-    <!-- Only its shape is tested here, with that of all other modules. -->
+    <!-- Needed only for the architecture tests, which check the structure of all modules here. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-faults</artifactId>

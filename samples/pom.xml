@@ -9,7 +9,7 @@
 
   <artifactId>muster-samples</artifactId>
   <name>Muster Samples</name>
-  <description>The live counter and presence demo first of all.</description>
+  <description>Sample applications, including the live counter and presence demo.</description>
 
   <properties>
     <muster.module>dev.muster.samples</muster.module>
@@ -71,7 +71,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- The class path of ./muster: jars only, so that the script needs no Maven to run. -->
+          <!-- Copies the class path of ./muster as jars, so that the script can run without Maven. -->
           <execution>
             <id>libraries</id>
             <goals>
@@ -103,7 +103,7 @@
                   <files>
                     <file>/usr/bin/chromium</file>
                   </files>
-                  <message>The browser test is skipped: there is no /usr/bin/chromium.</message>
+                  <message>Skipping the browser tests, because /usr/bin/chromium was not found.</message>
                 </requireFilesExist>
               </rules>
               <skip>${skipTests}</skip>
@@ -115,7 +115,8 @@
   </build>
 
   <profiles>
-    <!-- The browser test: only where Debian's chromium is, as Playwright's own browser is not fetched. -->
+    <!-- Runs the browser tests only if Debian's Chromium is installed, because Playwright's own browser is not
+         downloaded. -->
     <profile>
       <id>browser</id>
       <activation>

@@ -9,7 +9,7 @@
 
   <artifactId>muster-sharding</artifactId>
   <name>Muster Sharding</name>
-  <description>Entities: the user API, placement by consistent hashing, and entities on Pekko Cluster Sharding.</description>
+  <description>The entity API, shard placement by consistent hashing, and the entity runtime on Pekko Cluster Sharding.</description>
 
   <properties>
     <muster.module>dev.muster.sharding</muster.module>

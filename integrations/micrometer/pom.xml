@@ -10,7 +10,7 @@
 
   <artifactId>muster-micrometer</artifactId>
   <name>Muster Micrometer</name>
-  <description>Metrics and traces of a node for Micrometer.</description>
+  <description>Publishes the metrics and traces of a Muster node through Micrometer.</description>
 
   <properties>
     <muster.module>dev.muster.micrometer</muster.module>
@@ -61,7 +61,8 @@
       <artifactId>micrometer-registry-prometheus</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Who traces has it already. Spring Boot would take it for a wish to trace. -->
+    <!-- Applications that use tracing already have this dependency. Passing it on would make Spring Boot enable
+         tracing. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-tracing</artifactId>

@@ -10,12 +10,12 @@
 
   <artifactId>muster-spring-boot-starter</artifactId>
   <name>Muster Spring Boot Starter</name>
-  <description>A node in a Spring Boot application.</description>
+  <description>Runs a Muster node in a Spring Boot application.</description>
 
   <properties>
     <muster.module>dev.muster.spring</muster.module>
     <spring-boot.version>4.2.0</spring-boot.version>
-    <!-- The tests of Spring 7 need JUnit 6. -->
+    <!-- Spring 7's test support requires JUnit 6. -->
     <junit.version>6.1.3</junit.version>
     <muster.test.forks>2</muster.test.forks>
   </properties>
@@ -51,7 +51,8 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter</artifactId>
     </dependency>
-    <!-- The optional ones are used if the application has them: for the pages, problem responses, the request matcher and the test slice. -->
+    <!-- The optional dependencies are used if the application has them: for web pages, problem responses, the
+         request matcher and the test slice. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-actuator</artifactId>
@@ -115,7 +116,7 @@
   </build>
 
   <profiles>
-    <!-- The same tests with the older line of Boot, and the libraries that it gives an application. -->
+    <!-- Runs the same tests with Spring Boot 3 and the library versions that it manages. -->
     <profile>
       <id>boot3</id>
       <properties>

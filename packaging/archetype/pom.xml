@@ -10,7 +10,7 @@
 
   <artifactId>muster-archetype</artifactId>
   <name>Muster Archetype</name>
-  <description>A new project with an entity, its test and a runnable jar.</description>
+  <description>Generates a Muster project with an entity, a test and a runnable jar.</description>
 
   <properties>
     <muster.module>dev.muster.artefacts.archetype</muster.module>
@@ -28,7 +28,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
         <configuration>
-          <!-- Versions are put in now; the usual delimiters are for whoever generates a project. -->
+          <!-- Versions are substituted when the archetype is built. The default delimiters are reserved for project
+               generation. -->
           <delimiters>
             <delimiter>%%*%%</delimiter>
           </delimiters>

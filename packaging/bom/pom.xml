@@ -11,7 +11,7 @@
   <artifactId>muster-bom</artifactId>
   <packaging>pom</packaging>
   <name>Muster BOM</name>
-  <description>Import this and leave the versions of Muster and Pekko out.</description>
+  <description>A bill of materials that manages the versions of Muster and Pekko.</description>
 
   <dependencyManagement>
     <dependencies>
@@ -105,7 +105,7 @@
             <artifactId>flatten-maven-plugin</artifactId>
             <configuration>
               <pomElements>
-                <!-- Its own entries only: those of the parent are for building Muster. -->
+                <!-- Publishes only this POM's own entries. Those of the parent are for building Muster. -->
                 <dependencyManagement>extended_interpolate</dependencyManagement>
               </pomElements>
             </configuration>

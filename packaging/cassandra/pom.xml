@@ -10,7 +10,7 @@
 
   <artifactId>muster-cassandra</artifactId>
   <name>Muster with Cassandra</name>
-  <description>A node with the driver of Cassandra, for nodes on any machine.</description>
+  <description>The Muster runtime with the Cassandra driver, for clusters that span machines.</description>
 
   <properties>
     <muster.module>dev.muster.artefacts.cassandra</muster.module>
@@ -22,7 +22,8 @@
       <artifactId>muster-cassandra-server</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Not by muster-core: this way to it must be as near as that of other artefacts, which bring both drivers. -->
+    <!-- Declared directly, not through muster-core: Maven picks the nearest declaration, so this path must be as
+         short as that of other artifacts, which include both drivers. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
@@ -33,17 +34,18 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Named here, so that it comes also beside an artefact that leaves it out. -->
+    <!-- Declared directly, so that the driver is included even beside an artifact that excludes it. -->
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>
       <exclusions>
-        <!-- A native clock and process id, which the driver does without. -->
+        <!-- Provides a native clock and process id, which the driver does not need. -->
         <exclusion>
           <groupId>com.github.jnr</groupId>
           <artifactId>*</artifactId>
         </exclusion>
-        <!-- The node brings newer ones. Maven takes the version that is nearest to a user's POM, and the driver's would be nearer. -->
+        <!-- The runtime depends on newer versions. Maven picks the version nearest to the application's POM, which
+             would otherwise be the driver's. -->
         <exclusion>
           <groupId>com.fasterxml.jackson.core</groupId>
           <artifactId>*</artifactId>

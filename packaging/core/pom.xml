@@ -10,7 +10,7 @@
 
   <artifactId>muster-core</artifactId>
   <name>Muster Core</name>
-  <description>A node without the driver of any store.</description>
+  <description>The Muster runtime without any database driver.</description>
 
   <properties>
     <muster.module>dev.muster.artefacts.core</muster.module>

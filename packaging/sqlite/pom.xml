@@ -10,14 +10,15 @@
 
   <artifactId>muster-sqlite</artifactId>
   <name>Muster with SQLite</name>
-  <description>A node with the driver of SQLite, for the nodes of one machine.</description>
+  <description>The Muster runtime with the SQLite driver, for clusters on one machine.</description>
 
   <properties>
     <muster.module>dev.muster.artefacts.sqlite</muster.module>
   </properties>
 
   <dependencies>
-    <!-- Not by muster-core: this way to it must be as near as that of other artefacts, which bring both drivers. -->
+    <!-- Declared directly, not through muster-core: Maven picks the nearest declaration, so this path must be as
+         short as that of other artifacts, which include both drivers. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
@@ -38,7 +39,7 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Named here, so that it comes also beside an artefact that leaves it out. -->
+    <!-- Declared directly, so that the driver is included even beside an artifact that excludes it. -->
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>

@@ -63,7 +63,8 @@
   </build>
 
   <profiles>
-    <!-- For Boot 3, give the parent the version 3.5.16, and leave this out: by -P-boot4, or for good. -->
+    <!-- For Spring Boot 3, set the parent's version to 3.5.16, and delete this profile or deactivate it with
+         -P-boot4. -->
     <profile>
       <id>boot4</id>
       <activation>

@@ -10,7 +10,7 @@
 
   <artifactId>muster-cassandra-server</artifactId>
   <name>Muster Cassandra Server</name>
-  <description>A real Cassandra for tests and development, in a process and on a class path of its own.</description>
+  <description>Runs a real Cassandra server for tests and development, in a separate process with its own class path.</description>
 
   <properties>
     <muster.module>dev.muster.cassandra</muster.module>
@@ -24,7 +24,8 @@
   </dependencies>
 
   <profiles>
-    <!-- The class path of the server's process, 67 MB. Only tests and ./muster cassandra need it; whoever skips tests does not fetch it. -->
+    <!-- The class path of the server process (67 MB). Only tests and ./muster cassandra need it, so a build that
+         skips tests does not download it. -->
     <profile>
       <id>server</id>
       <activation>
@@ -34,7 +35,7 @@
       </activation>
       <dependencyManagement>
         <dependencies>
-          <!-- Ours is newer than the core that the server brings with it. -->
+          <!-- Muster's logback-classic is too new for the logback-core that the server includes. -->
           <dependency>
             <groupId>ch.qos.logback</groupId>
             <artifactId>logback-classic</artifactId>
@@ -49,7 +50,7 @@
           <version>${cassandra.version}</version>
           <scope>runtime</scope>
           <exclusions>
-            <!-- Tools for operators, with descriptions that Maven complains about. -->
+            <!-- Operator tools, whose POMs cause Maven warnings. -->
             <exclusion>
               <groupId>org.gridkit.jvmtool</groupId>
               <artifactId>*</artifactId>
@@ -80,7 +81,8 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
             <executions>
-              <!-- The server's libraries are what they are: they share no class path with ours. -->
+              <!-- The server's libraries are exempt from these checks, because they never share a class path with
+                   Muster's. -->
               <execution>
                 <id>rules</id>
                 <configuration>

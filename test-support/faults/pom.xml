@@ -10,14 +10,14 @@
 
   <artifactId>muster-faults</artifactId>
   <name>Muster Faults</name>
-  <description>Fault plans, and networks of this machine on which faults can be set; for tests and demonstrations.</description>
+  <description>Fault plans and local networks with fault injection, for tests and demos.</description>
 
   <properties>
     <muster.module>dev.muster.faults</muster.module>
   </properties>
 
   <dependencies>
-    <!-- For the command lines of the demo and the simulation, which bring it themselves. -->
+    <!-- Parses the command lines of the demo and the simulation, which declare this dependency themselves. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>

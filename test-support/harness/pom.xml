@@ -10,7 +10,7 @@
 
   <artifactId>muster-harness</artifactId>
   <name>Muster Harness</name>
-  <description>Forks JVMs, signals them and ends them; for the test kit, benchmarks and demonstrations.</description>
+  <description>Starts, signals and stops JVM processes for the test kit, benchmarks and demos.</description>
 
   <properties>
     <muster.module>dev.muster.harness</muster.module>

@@ -10,7 +10,7 @@
 
   <artifactId>muster-simulation</artifactId>
   <name>Muster Simulation</name>
-  <description>Clusters of the real state machines in virtual time, with the network's faults; ./muster sim runs them.</description>
+  <description>Simulates clusters of the production state machines in virtual time, with network faults. Run it with ./muster sim.</description>
 
   <properties>
     <muster.module>dev.muster.simulation</muster.module>
@@ -25,7 +25,7 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
     </dependency>
-    <!-- Reads the command line of ./muster sim; who uses the simulation as a library needs none. -->
+    <!-- Parses the command line of ./muster sim. Not needed when the simulation is used as a library. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -53,7 +53,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- On the class path of ./muster sim. -->
+          <!-- Needed on the class path of ./muster sim. -->
           <execution>
             <id>libraries</id>
             <goals>

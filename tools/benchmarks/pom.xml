@@ -10,7 +10,7 @@
 
   <artifactId>muster-benchmarks</artifactId>
   <name>Muster Benchmarks</name>
-  <description>Muster beside stock Pekko, in one run.</description>
+  <description>Benchmarks that compare Muster with plain Pekko in the same run.</description>
 
   <properties>
     <jmh.version>1.37</jmh.version>
@@ -52,7 +52,7 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
-    <!-- A peer of ./muster bench restart. -->
+    <!-- A baseline for ./muster bench restart. -->
     <dependency>
       <groupId>com.hazelcast</groupId>
       <artifactId>hazelcast</artifactId>
@@ -98,19 +98,19 @@
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-tracing-bridge-otel</artifactId>
     </dependency>
-    <!-- Named here, or the peer below brings it without its network library. -->
+    <!-- Declared directly, because the baseline below would otherwise include it without its network library. -->
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>
     </dependency>
-    <!-- The peer of ./muster bench cassandra. -->
+    <!-- The baseline for ./muster bench cassandra. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-persistence-cassandra_${scala.binary.version}</artifactId>
       <version>1.1.0</version>
       <scope>runtime</scope>
       <exclusions>
-        <!-- The driver's own is newer. -->
+        <!-- The driver depends on a newer version. -->
         <exclusion>
           <groupId>io.netty</groupId>
           <artifactId>*</artifactId>
@@ -135,7 +135,7 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Measures ./muster bench micro. -->
+    <!-- The benchmark harness for ./muster bench micro. -->
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
@@ -162,7 +162,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- The class path of ./muster bench. -->
+          <!-- Copies the class path of ./muster bench. -->
           <execution>
             <id>libraries</id>
             <goals>
@@ -182,7 +182,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <version>3.6.3</version>
         <executions>
-          <!-- Here, because this is the last module: the others' tests have run. -->
+          <!-- Runs here because this is the last module, so the tests of all other modules have finished. -->
           <execution>
             <id>test-summary</id>
             <goals>

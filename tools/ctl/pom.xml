@@ -10,7 +10,7 @@
 
   <artifactId>muster-ctl</artifactId>
   <name>Muster Control</name>
-  <description>The operator's command for a running cluster, as one jar that needs only Java.</description>
+  <description>The command-line tool for operating a running cluster, packaged as one jar that requires only Java.</description>
 
   <properties>
     <muster.module>dev.muster.ctl</muster.module>
@@ -42,7 +42,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- Otherwise the jar of the build before, with its libraries, would be packed again. -->
+          <!-- Without this, a second build would shade the libraries into the already shaded jar. -->
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>
@@ -86,7 +86,7 @@
   </build>
 
   <profiles>
-    <!-- The tests need real nodes. Whoever skips them builds this module alone. -->
+    <!-- The tests need real nodes. A build that skips tests can build this module alone. -->
     <profile>
       <id>with-nodes</id>
       <activation>

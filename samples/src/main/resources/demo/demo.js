@@ -1,24 +1,24 @@
-// The page of the demo: one event stream to one node, and another node's when that one dies.
+// The demo page. It reads an event stream from one node, and fails over to another node if that one dies.
 
-const SILENCE_MILLIS = 7000; // the node says at least "still here" every two seconds
+const IDLE_TIMEOUT_MILLIS = 7000; // The node sends an event or a heartbeat at least every two seconds.
 const RETRY_MILLIS = 400;
 
 const element = (id) => document.getElementById(id);
-const me = introduce();
+const currentGuest = loadOrCreateGuest();
 const tab = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 const node = { name: "", origin: location.origin };
-let known = [location.origin]; // where the page is served, as the last snapshot said
+let origins = [location.origin]; // The origins that serve this page, according to the last snapshot.
 let consoleOrigin = location.origin;
 let stream = null;
 let announced = "";
-const names = new Map(); // of nodes by address, the dead ones included
+const names = new Map(); // Node names by address, including those of dead nodes.
 
-// ---- who this tab is ------------------------------------------------------------------------------------------------
+// ---- guest identity -------------------------------------------------------------------------------------------------
 
-function introduce() {
-  const kept = recall();
-  if (kept) {
-    return kept;
+function loadOrCreateGuest() {
+  const stored = loadGuest();
+  if (stored) {
+    return stored;
   }
   const pick = (list) => list[Math.floor(Math.random() * list.length)];
   const first = pick(["Brave", "Calm", "Clever", "Eager", "Gentle", "Happy", "Keen", "Lucky", "Nimble", "Quiet", "Swift", "Witty"]);
@@ -28,15 +28,15 @@ function introduce() {
   try {
     sessionStorage.setItem("guest", JSON.stringify(guest));
   } catch {
-    // Without storage the tab gets another name when it is loaded again.
+    // Without storage the tab gets a new name on reload.
   }
   return guest;
 }
 
-function recall() {
+function loadGuest() {
   try {
-    const kept = JSON.parse(sessionStorage.getItem("guest"));
-    return kept && kept.name && kept.colour ? kept : null;
+    const stored = JSON.parse(sessionStorage.getItem("guest"));
+    return stored && stored.name && stored.colour ? stored : null;
   } catch {
     return null;
   }
@@ -48,32 +48,32 @@ async function listen() {
   if (stream || document.hidden) {
     return;
   }
-  const mine = new AbortController();
-  stream = mine;
+  const controller = new AbortController();
+  stream = controller;
   let watchdog = 0;
-  const alive = () => {
+  const resetTimeout = () => {
     clearTimeout(watchdog);
-    watchdog = setTimeout(() => mine.abort(), SILENCE_MILLIS);
+    watchdog = setTimeout(() => controller.abort(), IDLE_TIMEOUT_MILLIS);
   };
   try {
-    alive();
-    const query = new URLSearchParams({ ...me, tab });
-    const response = await fetch(`${node.origin}/api/events?${query}`, { signal: mine.signal, cache: "no-store" });
+    resetTimeout();
+    const query = new URLSearchParams({ ...currentGuest, tab });
+    const response = await fetch(`${node.origin}/api/events?${query}`, { signal: controller.signal, cache: "no-store" });
     if (!response.ok) {
-      throw new Error(`the node answered ${response.status}`);
+      throw new Error(`the node returned HTTP ${response.status}`);
     }
-    await read(response.body, alive);
+    await readFrames(response.body, resetTimeout);
   } catch {
-    // A dead node, a silent one, or a hidden page: what follows is the same.
+    // A dead node, a timeout and a hidden page are all handled by the code below.
   }
   clearTimeout(watchdog);
-  if (stream === mine) {
+  if (stream === controller) {
     stream = null;
-    elsewhere();
+    failOver();
   }
 }
 
-async function read(body, alive) {
+async function readFrames(body, resetTimeout) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";
   for (;;) {
@@ -81,40 +81,40 @@ async function read(body, alive) {
     if (done) {
       return;
     }
-    alive();
+    resetTimeout();
     text += value;
     const frames = text.split("\n\n");
     text = frames.pop();
-    frames.forEach(receive);
+    frames.forEach(onFrame);
   }
 }
 
-function receive(frame) {
+function onFrame(frame) {
   const lines = frame.split("\n");
   const data = lines.filter((line) => line.startsWith("data:")).map((line) => line.slice(5).trimStart()).join("\n");
   if (lines.some((line) => line === "event: snapshot" || line === "event:snapshot") && data) {
-    show(JSON.parse(data));
+    showState(JSON.parse(data));
   }
 }
 
-function elsewhere() {
+function failOver() {
   if (document.hidden) {
-    served("connecting", "Paused while hidden");
+    showConnection("connecting", "Paused while hidden");
     return;
   }
-  served("lost", `${node.name || "The node"} is gone, trying another…`);
-  say(`${node.name || "The node"} is gone. Trying another node.`);
-  const next = (known.indexOf(node.origin) + 1) % known.length;
-  node.origin = known[next] ?? location.origin;
+  showConnection("lost", `${node.name || "The node"} is unavailable, trying another node…`);
+  announce(`${node.name || "The node"} is unavailable. Trying another node.`);
+  const next = (origins.indexOf(node.origin) + 1) % origins.length;
+  node.origin = origins[next] ?? location.origin;
   setTimeout(listen, RETRY_MILLIS);
 }
 
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) {
-    const ending = stream;
+    const previous = stream;
     stream = null;
-    ending?.abort();
-    served("connecting", "Paused while hidden");
+    previous?.abort();
+    showConnection("connecting", "Paused while hidden");
   } else {
     listen();
   }
@@ -124,57 +124,57 @@ window.addEventListener("pagehide", () => stream?.abort());
 
 // ---- clicks ---------------------------------------------------------------------------------------------------------
 
-const notes = { visits: "", clicks: "" }; // what went wrong with the last click, until the next one
+const clickErrors = { visits: "", clicks: "" }; // The error of each counter's last click, shown until the next click.
 
-async function add(what) {
-  const asked = node.name || "the node";
-  notes[what] = "";
+async function increment(counter) {
+  const nodeName = node.name || "the node";
+  clickErrors[counter] = "";
   try {
-    const response = await fetch(`${node.origin}/api/${what}`, { method: "POST" });
-    const answer = await response.json();
+    const response = await fetch(`${node.origin}/api/${counter}`, { method: "POST" });
+    const reply = await response.json();
     if (!response.ok) {
-      throw new Error(answer.detail);
+      throw new Error(reply.detail);
     }
-    const output = element(what);
-    count(output, Math.max(answer.total, Number(output.textContent) || 0));
+    const output = element(counter);
+    showCount(output, Math.max(reply.total, Number(output.textContent) || 0));
   } catch {
-    notes[what] = `${asked} did not acknowledge your click: it may count or not.`;
-    foot(what, "failed", notes[what]);
-    say(`Your click was not acknowledged by ${asked}. It may count or not.`);
+    clickErrors[counter] = `${nodeName} did not acknowledge your click. It may or may not have been counted.`;
+    showFooter(counter, "failed", clickErrors[counter]);
+    announce(`Your click was not acknowledged by ${nodeName}. It may or may not have been counted.`);
   }
 }
 
-function foot(what, condition, text) {
-  const line = element(`${what}-foot`);
-  line.dataset.state = notes[what] ? "failed" : condition;
-  line.textContent = notes[what] || text;
+function showFooter(counter, condition, text) {
+  const line = element(`${counter}-foot`);
+  line.dataset.state = clickErrors[counter] ? "failed" : condition;
+  line.textContent = clickErrors[counter] || text;
 }
 
-element("add-visit").addEventListener("click", () => add("visits"));
-element("add-click").addEventListener("click", () => add("clicks"));
+element("add-visit").addEventListener("click", () => increment("visits"));
+element("add-click").addEventListener("click", () => increment("clicks"));
 
-// ---- what the page shows --------------------------------------------------------------------------------------------
+// ---- rendering ------------------------------------------------------------------------------------------------------
 
-function show(state) {
+function showState(state) {
   const isNew = node.name !== state.node;
   node.name = state.node;
   const pages = state.members.filter((member) => member.web && member.reachable).map((member) => member.web);
-  known = pages.length ? pages : known;
-  served("live", `Served by ${state.node}`);
+  origins = pages.length ? pages : origins;
+  showConnection("live", `Served by ${state.node}`);
   if (isNew) {
-    say(`Connected. This page is served by ${state.node}.`);
+    announce(`Connected. This page is served by ${state.node}.`);
   }
-  count(element("visits"), state.visits.total);
-  count(element("clicks"), state.clicks);
+  showCount(element("visits"), state.visits.total);
+  showCount(element("clicks"), state.clicks);
   showOwner(state.visits);
-  foot("clicks", "settled", "Counted here first, merged everywhere");
+  showFooter("clicks", "settled", "Counted here first, merged everywhere");
   showNodes(state);
   showPresent(state.present);
   showTimeline(state);
   showConsole();
 }
 
-/** The console is that of the node that serves this page, and goes along to another one. */
+/** Shows the console of the node that serves this page, and switches it after a failover. */
 function showConsole() {
   if (consoleOrigin !== node.origin) {
     consoleOrigin = node.origin;
@@ -182,13 +182,13 @@ function showConsole() {
   }
 }
 
-function served(condition, text) {
+function showConnection(condition, text) {
   const pill = element("served");
   pill.dataset.state = condition;
   element("served-text").textContent = text;
 }
 
-function count(output, value) {
+function showCount(output, value) {
   const text = String(value);
   if (output.textContent === text) {
     return;
@@ -197,7 +197,7 @@ function count(output, value) {
   output.textContent = text;
   if (!isFirst) {
     output.classList.remove("bump");
-    void output.offsetWidth; // lets the animation begin anew
+    void output.offsetWidth; // Forces a reflow, which restarts the animation.
     output.classList.add("bump");
   }
 }
@@ -205,10 +205,10 @@ function count(output, value) {
 function showOwner(visits) {
   const isSettled = visits.answering && visits.owner;
   const text = isSettled ? `Lives on ${visits.owner}` : "Moving to another node…";
-  foot("visits", isSettled ? "settled" : "moving", text);
+  showFooter("visits", isSettled ? "settled" : "moving", text);
   if (announced !== text) {
     announced = text;
-    say(`Visits: ${text}`);
+    announce(`Visits: ${text}`);
   }
 }
 
@@ -219,51 +219,51 @@ function showNodes(state) {
     isServing: member.name === state.node,
   }));
   members.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-  keyed(element("nodes"), members, (member) => member.address, (item, member) => {
+  updateKeyedList(element("nodes"), members, (member) => member.address, (item, member) => {
     item.className = `node ${member.status}${member.isOwner ? " owner" : ""}${member.reachable ? "" : " lost"}`;
     const process = member.pid ? `pid ${member.pid}` : "starting";
-    const page = make("span", "name");
+    const page = createElement("span", "name");
     page.append(member.web ? link(member.web, member.name) : member.name);
-    const tags = make("span", "tags");
+    const tags = createElement("span", "tags");
     tags.append(...[
-      member.reachable ? null : make("span", "tag lost", "unreachable"),
-      member.status === "up" ? null : make("span", "tag", member.status),
-      member.isOwner ? make("span", "tag owns", "owns visits") : null,
-      member.isServing ? make("span", "tag", "serves you") : null,
+      member.reachable ? null : createElement("span", "tag lost", "unreachable"),
+      member.status === "up" ? null : createElement("span", "tag", member.status),
+      member.isOwner ? createElement("span", "tag owns", "owns visits") : null,
+      member.isServing ? createElement("span", "tag", "serves this page") : null,
     ].filter(Boolean));
-    item.replaceChildren(page, make("span", "detail", member.address), make("span", "detail", process), tags);
+    item.replaceChildren(page, createElement("span", "detail", member.address), createElement("span", "detail", process), tags);
   });
 }
 
 function showPresent(present) {
   element("present-count").textContent = String(present.length);
-  keyed(element("present"), present, (guest) => guest.tab, (item, guest) => {
+  updateKeyedList(element("present"), present, (guest) => guest.tab, (item, guest) => {
     const initials = guest.name.split(" ").map((word) => word[0]).join("").slice(0, 2);
-    const face = make("span", "face", initials);
+    const face = createElement("span", "face", initials);
     face.ariaHidden = "true";
     face.style.backgroundColor = guest.colour;
-    const who = make("span", "who", guest.tab === tab ? `${guest.name} (you)` : guest.name);
-    who.append(make("small", "", `on ${guest.node}`));
-    item.replaceChildren(face, who);
+    const label = createElement("span", "who", guest.tab === tab ? `${guest.name} (you)` : guest.name);
+    label.append(createElement("small", "", `on ${guest.node}`));
+    item.replaceChildren(face, label);
   });
 }
 
 function showTimeline(state) {
-  element("timeline-view").textContent = `as ${state.node} saw it`;
+  element("timeline-view").textContent = `as seen by ${state.node}`;
   state.members.forEach((member) => names.set(member.address, member.name));
   const named = (text) => text.replace(/[0-9.]+:[0-9]+/g, (address) => names.get(address) ?? address);
   const newestFirst = state.timeline.map((event) => ({ ...event, text: named(event.text) })).reverse();
-  keyed(element("timeline"), newestFirst, (event) => `${state.node} ${event.sequence}`, (item, event) => {
+  updateKeyedList(element("timeline"), newestFirst, (event) => `${state.node} ${event.sequence}`, (item, event) => {
     const at = new Date(event.at);
-    const time = make("time", "", at.toLocaleTimeString([], { hour12: false }));
+    const time = createElement("time", "", at.toLocaleTimeString([], { hour12: false }));
     time.dateTime = event.at;
     item.className = "fresh";
-    item.replaceChildren(time, make("span", "", event.text));
+    item.replaceChildren(time, createElement("span", "", event.text));
   });
 }
 
-/** One list item for each value, by key: items that stay are not touched unless their value has changed. */
-function keyed(list, values, keyOf, fill) {
+/** Keeps one list item per value, matched by key. An existing item is rendered again only if its value has changed. */
+function updateKeyedList(list, values, keyOf, fill) {
   const old = new Map([...list.children].map((item) => [item.dataset.key, item]));
   values.forEach((value, index) => {
     const key = keyOf(value);
@@ -282,20 +282,20 @@ function keyed(list, values, keyOf, fill) {
   old.forEach((item) => item.remove());
 }
 
-function make(name, className, text = "") {
-  const made = document.createElement(name);
-  made.className = className;
-  made.textContent = text;
-  return made;
+function createElement(name, className, text = "") {
+  const created = document.createElement(name);
+  created.className = className;
+  created.textContent = text;
+  return created;
 }
 
 function link(address, text) {
-  const made = make("a", "", text);
-  made.href = address;
-  return made;
+  const created = createElement("a", "", text);
+  created.href = address;
+  return created;
 }
 
-function say(text) {
+function announce(text) {
   element("status").textContent = text;
 }
 

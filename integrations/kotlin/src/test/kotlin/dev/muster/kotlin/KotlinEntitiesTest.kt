@@ -82,7 +82,7 @@ class KotlinEntitiesTest {
     }
 
     @Test
-    fun a_renamed_property_is_noticed() {
+    fun a_renamed_property_is_detected() {
         assertThatThrownBy { rollOut(protocol(::First), protocol(::Renames)) }.hasMessageContaining("@Wire(\"name\")")
     }
 
@@ -96,7 +96,7 @@ class KotlinEntitiesTest {
 
     @Test
     @Tag("slow")
-    fun a_node_that_requires_a_property_which_its_store_lacks_does_not_start() {
+    fun a_node_that_requires_a_property_missing_from_stored_data_does_not_start() {
         Node.named("profiles").data(folder).entity(First::class.java, ::First).start().close()
 
         val next = Node.named("profiles").data(folder).entity(AddsRequired::class.java, ::AddsRequired)

@@ -53,7 +53,7 @@ class KotlinValuesTest {
     )
 
     @Test
-    fun sealed_hierarchies_collections_and_generics_survive() {
+    fun sealed_hierarchies_collections_and_generics_survive_a_round_trip() {
         val square = Shape.Square("a", 2)
         val shapes = listOf(Shape.Dot, Shape.Blank, Shape.Group(listOf(square)))
 
@@ -145,7 +145,7 @@ class KotlinValuesTest {
     data class Boxed(val tip: Cents?, val owed: Map<Mail, Cents>, val by: Map<Cents, Mail?>, val all: List<Figure>)
 
     @Test
-    fun wire_names_a_constructor_property() {
+    fun the_wire_annotation_sets_the_stored_name_of_a_constructor_property() {
         val stored = encode(Before("a@b", null))
 
         assertThat(decode<Renamed>(stored)).isEqualTo(Renamed(Mail("a@b")))

@@ -1,4 +1,4 @@
--- The schema of Muster's Cassandra store, for keyspace ${keyspace} with replication ${replication}.
+-- The schema of Muster's Cassandra store. ${keyspace} and ${replication} stand for what you choose.
 CREATE KEYSPACE IF NOT EXISTS ${keyspace} WITH replication = ${replication};
 
 -- Metadata of the store. identity distinguishes it from another store with the same name. partition_events is the

@@ -1,171 +1,171 @@
-// The way to the node: server-sent events, and questions where a proxy holds the events back.
-// The stream is read with fetch, as an EventSource sends no header and gives up for good after a 503.
+// Connects to the node with server-sent events, and falls back to polling if a proxy buffers the events.
+// The stream is read with fetch, because EventSource cannot send headers and never reconnects after a 503.
 "use strict";
 
-const SILENCE_MILLIS = 5000; // a stream says something at least every two seconds
-const PAUSE_MILLIS = 2000;
-const POLLING_MILLIS = 60000;
+const IDLE_TIMEOUT_MILLIS = 5000; // The node writes to the stream at least every two seconds.
+const RETRY_DELAY_MILLIS = 2000;
+const STREAM_RETRY_MILLIS = 60000;
 const BASE = document.currentScript.src;
 const LOCKED_NOTE = element("token-note").textContent;
 
-let token = ""; // in this variable only: a reload forgets it
-let following = new AbortController();
-let heardAt = 0;
+let token = ""; // Kept only in memory, so a reload discards it.
+let subscription = new AbortController();
+let lastUpdateMillis = 0;
 
-/** An answer other than 200. */
-class Refusal extends Error {
+/** An HTTP response with an error status. */
+class HttpError extends Error {
   constructor(status) {
-    super(`the answer was ${status}`);
+    super(`it returned HTTP ${status}`);
     this.status = status;
   }
 }
 
-/** Follows the node anew, with the token as it is now; not at all while nobody can see the page. */
-function begin() {
-  following.abort();
-  following = new AbortController();
+/** Restarts the subscription with the current token, or pauses it while the page is hidden. */
+function reconnect() {
+  subscription.abort();
+  subscription = new AbortController();
   if (document.hidden) {
-    connection("paused", "Paused");
+    showConnection("paused", "Paused");
   } else {
-    follow(following.signal);
+    receiveUpdates(subscription.signal);
   }
 }
 
-async function follow(ended) {
-  let streamAt = 0;
-  while (!ended.aborted) {
+async function receiveUpdates(signal) {
+  let nextStreamMillis = 0;
+  while (!signal.aborted) {
     try {
-      await request("state", ended, async (response) => receive(await response.json(), ended));
-      connection("live", Date.now() < streamAt ? "Live, by polling" : "Live");
-      if (Date.now() >= streamAt && !(await listen(ended))) {
-        streamAt = Date.now() + POLLING_MILLIS;
+      await request("state", signal, async (response) => onState(await response.json(), signal));
+      showConnection("live", Date.now() < nextStreamMillis ? "Live, by polling" : "Live");
+      if (Date.now() >= nextStreamMillis && !(await streamEvents(signal))) {
+        nextStreamMillis = Date.now() + STREAM_RETRY_MILLIS;
       }
     } catch (failure) {
-      streamAt = 0;
-      if (!ended.aborted) {
-        failed(failure);
+      nextStreamMillis = 0;
+      if (!signal.aborted) {
+        onFailure(failure);
       }
     }
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLIS));
+    await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MILLIS));
   }
 }
 
-/** Shows events until the stream ends or is silent, and asks at once whether the node is there. Returns whether events came. */
-async function listen(ended) {
+/** Shows events until the stream ends or times out, then polls the node once. Returns whether any event arrived. */
+async function streamEvents(signal) {
   let hasEvents = false;
   try {
-    await request("events", ended, async (response, heard) => {
+    await request("events", signal, async (response, resetTimeout) => {
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
       let rest = "";
       for (let part = await reader.read(); !part.done; part = await reader.read()) {
-        heard();
+        resetTimeout();
         const lines = (rest + part.value).split("\n");
         rest = lines.pop();
-        for (const line of lines.filter((one) => one.startsWith("data:"))) {
-          receive(JSON.parse(line.slice("data:".length)), ended);
+        for (const line of lines.filter((candidate) => candidate.startsWith("data:"))) {
+          onState(JSON.parse(line.slice("data:".length)), signal);
           hasEvents = true;
         }
       }
     });
   } catch {
-    // The question that follows tells whether the node is gone, or only the stream.
+    // The request below determines whether the node failed or only the stream did.
   }
-  await request("state", ended, async (response) => receive(await response.json(), ended));
+  await request("state", signal, async (response) => onState(await response.json(), signal));
   return hasEvents;
 }
 
-/** Lets `read` have the answer; gives up when it has not called its second argument for too long. */
-async function request(name, ended, read) {
-  if (ended.aborted) {
-    throw ended.reason;
+/** Passes the response to `read`, which must call its second argument on progress to reset the idle timeout. */
+async function request(name, signal, read) {
+  if (signal.aborted) {
+    throw signal.reason;
   }
-  const mine = new AbortController();
-  const abort = () => mine.abort();
+  const controller = new AbortController();
+  const abort = () => controller.abort();
   let watchdog = 0;
-  const heard = () => {
+  const resetTimeout = () => {
     clearTimeout(watchdog);
-    watchdog = setTimeout(abort, SILENCE_MILLIS);
+    watchdog = setTimeout(abort, IDLE_TIMEOUT_MILLIS);
   };
-  ended.addEventListener("abort", abort);
-  heard();
+  signal.addEventListener("abort", abort);
+  resetTimeout();
   try {
     const response = await fetch(new URL(token ? `full/${name}` : name, BASE), {
       headers: token ? { Authorization: `Bearer ${token}` } : {},
       cache: "no-store",
-      signal: mine.signal,
+      signal: controller.signal,
     });
     if (!response.ok) {
-      throw new Refusal(response.status);
+      throw new HttpError(response.status);
     }
-    await read(response, heard);
+    await read(response, resetTimeout);
   } finally {
     clearTimeout(watchdog);
-    ended.removeEventListener("abort", abort);
+    signal.removeEventListener("abort", abort);
     abort();
   }
 }
 
-function receive(state, ended) {
-  if (!ended.aborted) {
-    heardAt = Date.now();
-    show(state);
+function onState(state, signal) {
+  if (!signal.aborted) {
+    lastUpdateMillis = Date.now();
+    showState(state);
     if (token) {
-      tokenNote("", "User data is shown. The token is forgotten when this page is closed or loaded again.");
+      showTokenNote("", "User data is shown. The token is discarded when you close or reload this page.");
     }
   }
 }
 
-function failed(failure) {
+function onFailure(failure) {
   if (token && failure.status === 401) {
-    lock("bad", "The node does not take this token.");
+    clearToken("bad", "The node rejected this token.");
   } else if (token && failure.status === 403) {
-    lock("bad", "This node has no token. Start it with muster.web-token-file.");
+    clearToken("bad", "This node has no token. Start it with muster.web-token-file.");
   } else {
-    const why = failure instanceof Refusal ? failure.message : "it does not answer";
-    const shown = heardAt ? ` What you see is from ${clock(heardAt)}.` : "";
-    connection("lost", "No connection", `This page has lost its node: ${why}.${shown} It keeps trying.`);
+    const cause = failure instanceof HttpError ? failure.message : "it is not responding";
+    const staleNote = lastUpdateMillis ? ` The data shown is from ${formatTime(lastUpdateMillis)}.` : "";
+    showConnection("lost", "No connection", `Lost the connection to the node: ${cause}.${staleNote} Reconnecting…`);
   }
 }
 
-function connection(condition, word, sentence = "") {
+function showConnection(condition, label, sentence = "") {
   document.body.dataset.connection = condition;
-  write("connection", word);
-  write("lost", sentence);
+  setText("connection", label);
+  setText("lost", sentence);
   element("lost").hidden = !sentence;
 }
 
-function tokenNote(tone, text) {
+function showTokenNote(tone, text) {
   element("token-note").className = `aside ${tone}`;
-  write("token-note", text);
+  setText("token-note", text);
 }
 
-function use(given) {
-  token = given;
+function setToken(newToken) {
+  token = newToken;
   element("token").value = "";
   element("token").disabled = Boolean(token);
-  write("toggle", token ? "Hide user data" : "Show user data");
-  begin();
+  setText("toggle", token ? "Hide user data" : "Show user data");
+  reconnect();
 }
 
-function lock(tone, note) {
+function clearToken(tone, note) {
   hideUserData();
-  tokenNote(tone, note);
-  use("");
+  showTokenNote(tone, note);
+  setToken("");
 }
 
 element("unlock").addEventListener("submit", (event) => {
   event.preventDefault();
-  const given = element("token").value.trim();
+  const newToken = element("token").value.trim();
   if (token) {
-    lock("", LOCKED_NOTE);
-  } else if (/^[ -~]+$/.test(given)) {
+    clearToken("", LOCKED_NOTE);
+  } else if (/^[ -~]+$/.test(newToken)) {
     element("toggle").focus();
-    tokenNote("", "Asking the node…");
-    use(given);
+    showTokenNote("", "Checking the token…");
+    setToken(newToken);
   } else {
-    tokenNote("bad", given ? "A token has only letters, digits and punctuation of ASCII." : "Type the token first.");
+    showTokenNote("bad", newToken ? "A token may contain only ASCII letters, digits and punctuation." : "Enter the token first.");
   }
 });
 
-document.addEventListener("visibilitychange", begin);
-begin();
+document.addEventListener("visibilitychange", reconnect);
+reconnect();

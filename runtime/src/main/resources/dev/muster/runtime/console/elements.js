@@ -1,24 +1,24 @@
-// How text and figures get into the page. Whatever a node says becomes a text node, never markup.
+// DOM and formatting helpers. Data from the node is always inserted as text, never as markup.
 "use strict";
 
 const element = (id) => document.getElementById(id);
 
-function make(name, className, ...children) {
-  const made = document.createElement(name);
-  made.className = className;
-  made.append(...children);
-  return made;
+function createElement(name, className, ...children) {
+  const created = document.createElement(name);
+  created.className = className;
+  created.append(...children);
+  return created;
 }
 
-/** Leaves alone what has not changed, so that a selection stays and a screen reader is not told twice. */
-function write(id, text) {
+/** Skips unchanged text, so that the selection is preserved and screen readers do not announce it again. */
+function setText(id, text) {
   if (element(id).textContent !== text) {
     element(id).textContent = text;
   }
 }
 
-/** Makes `rows` the children of an element; those that are there already stay. */
-function fill(id, rows) {
+/** Makes `rows` the children of an element; existing children that are equal to a row are reused. */
+function setChildren(id, rows) {
   const list = element(id);
   const old = [...list.children];
   const wanted = rows.map((row) => {
@@ -37,30 +37,30 @@ const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const TENTHS = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 const TWO_DIGITS = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 
-const number = (value) => (value < 10 ? TENTHS : WHOLE).format(value);
-const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
-const clock = (time) => new Date(time).toLocaleTimeString("en", { hourCycle: "h23", timeStyle: "medium" });
+const formatNumber = (value) => (value < 10 ? TENTHS : WHOLE).format(value);
+const formatCount = (count, noun) => `${formatNumber(count)} ${noun}${count === 1 ? "" : "s"}`;
+const formatTime = (time) => new Date(time).toLocaleTimeString("en", { hourCycle: "h23", timeStyle: "medium" });
 
-function duration(millis) {
+function formatDuration(millis) {
   if (millis === null || millis === undefined) {
     return "–";
   }
-  return millis < 1000 ? `${TWO_DIGITS.format(millis)} ms` : `${number(millis / 1000)} s`;
+  return millis < 1000 ? `${TWO_DIGITS.format(millis)} ms` : `${formatNumber(millis / 1000)} s`;
 }
 
-/** Parts side by side, each as wide as its `size`. */
-function bar(parts) {
-  const made = make("div", "bar", ...parts.map((part) => {
-    const piece = make("span", part.tone);
+/** Creates a horizontal bar with one segment per part, whose width is proportional to the part's `size`. */
+function stackedBar(parts) {
+  const created = createElement("div", "bar", ...parts.map((part) => {
+    const piece = createElement("span", part.tone);
     piece.style.flexGrow = part.size;
     return piece;
   }));
-  made.ariaHidden = "true";
-  return made;
+  created.ariaHidden = "true";
+  return created;
 }
 
-/** A line through `values`, from zero to the highest of them. */
-function trend(values) {
+/** Creates a line chart of `values`, scaled from zero to their maximum. */
+function sparkline(values) {
   const namespace = "http://www.w3.org/2000/svg";
   const highest = Math.max(1, ...values);
   const line = document.createElementNS(namespace, "polyline");

@@ -10,7 +10,7 @@ class BookTest {
     private val book = EntityKit.of(::Book, "emma")
 
     @Test
-    fun a_loan_is_stored_as_an_event_and_answered_with_unit() {
+    fun a_loan_is_stored_as_an_event_and_the_reply_is_unit() {
         val outcome = book.ask(Book.Lend(ann))
 
         assertThat(outcome.events()).containsExactly(Book.Lent(ann))
