@@ -4,7 +4,7 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.keyspace.Deletion;
+import dev.muster.crdt.keyspace.ValueDeletion;
 import java.util.function.Predicate;
 
 /**
@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  */
 public record AWMap(Shard shard, Key key) {
     /** Keys of one name are in the order of their types. */
-    private static final Key.Type FIRST = Key.Type.COUNTER;
+    private static final Key.Type FIRST_TYPE = Key.Type.COUNTER;
 
     /** Whether nothing is in the map. */
     public boolean isEmpty() {
@@ -25,20 +25,20 @@ public record AWMap(Shard shard, Key key) {
 
     /** Whether there is a value of this name. */
     public boolean contains(String field) {
-        boolean[] isThere = {false};
+        boolean[] isPresent = {false};
         forEachValueFrom(field, store -> {
-            boolean isSame = fieldOf(store.key()).equals(field);
-            isThere[0] |= isSame && isThere(shard, store);
-            return isSame && !isThere[0];
+            boolean isSame = fieldNameOf(store.key()).equals(field);
+            isPresent[0] |= isSame && isThere(shard, store);
+            return isSame && !isPresent[0];
         });
-        return isThere[0];
+        return isPresent[0];
     }
 
     /** Visits the name of each value, once, in order, until the visitor returns false. */
     public void forEachField(Predicate<String> visitor) {
         String[] last = {""};
         forEachValueFrom("", store -> {
-            String field = fieldOf(store.key());
+            String field = fieldNameOf(store.key());
             if (field.equals(last[0]) || !isThere(shard, store)) {
                 return true;
             }
@@ -49,12 +49,12 @@ public record AWMap(Shard shard, Key key) {
 
     /** The delta by which {@code replica} removes a value, whatever its type; empty if there is none. */
     public Delta removed(long replica, String field) {
-        return shard.together(Deletion.ofField(shard, key, field).steps(replica));
+        return shard.together(ValueDeletion.ofField(shard, key, field).toSteps(replica));
     }
 
     /** The delta by which {@code replica} deletes all there is of a key, as far as it is seen here. */
     public static Delta deleted(Shard shard, long replica, Key key) {
-        return shard.together(Deletion.of(shard, key).steps(replica));
+        return shard.together(ValueDeletion.ofKey(shard, key).toSteps(replica));
     }
 
     /** Whether something can be seen of the value with these writes, in a map or not; some types remember what was removed. */
@@ -71,13 +71,13 @@ public record AWMap(Shard shard, Key key) {
     private void forEachValueFrom(String field, Predicate<DotStore> visitor) {
         String prefix = key.name() + Key.DIVIDER;
         shard.forEachKeyFrom(
-                key.in(field, FIRST), store -> store.key().name().startsWith(prefix) && visitor.test(store));
+                key.in(field, FIRST_TYPE), store -> store.key().name().startsWith(prefix) && visitor.test(store));
     }
 
     /** What the value is called in this map, of which it may be some levels below. */
-    private String fieldOf(Key value) {
+    private String fieldNameOf(Key nestedKey) {
         int begin = key.name().length() + 1;
-        int end = value.name().indexOf(Key.DIVIDER, begin);
-        return end < 0 ? value.name().substring(begin) : value.name().substring(begin, end);
+        int end = nestedKey.name().indexOf(Key.DIVIDER, begin);
+        return end < 0 ? nestedKey.name().substring(begin) : nestedKey.name().substring(begin, end);
     }
 }

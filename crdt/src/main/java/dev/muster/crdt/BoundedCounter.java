@@ -30,7 +30,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     public static final long MOST = 1L << 56;
 
     private static final int VERSION = 1;
-    private static final int MOST_REPLICAS = 2048;
+    private static final int MAX_REPLICAS = 2048;
 
     /**
      * What a replica says of itself.
@@ -45,31 +45,33 @@ public record BoundedCounter(Shard shard, DotStore writes) {
             long added, long removed, long received, SortedMap<Long, Long> given, SortedSet<Long> released) {
         static final Account EMPTY = new Account(0, 0, 0, Collections.emptySortedMap(), Collections.emptySortedSet());
 
-        static Account decoded(byte[] content) {
+        static Account decode(byte[] content) {
             FrameReader reader = new FrameReader(content, VERSION);
-            long added = reader.varintAtMost(MOST);
-            long removed = reader.varintAtMost(MOST);
-            long received = reader.zigzag();
+            long added = reader.readVarintAtMost(MOST);
+            long removed = reader.readVarintAtMost(MOST);
+            long received = reader.readZigzag();
             SortedMap<Long, Long> given = new TreeMap<>();
-            int count = reader.count(MOST_REPLICAS, Long.BYTES + 1);
+            int count = reader.readCount(MAX_REPLICAS, Long.BYTES + 1);
             for (int i = 0; i < count; i++) {
-                given.put(reader.fixed64(), reader.varintAtMost(MOST));
+                given.put(reader.readFixed64(), reader.readVarintAtMost(MOST));
             }
             SortedSet<Long> released = new TreeSet<>();
-            count = reader.count(MOST_REPLICAS, Long.BYTES);
+            count = reader.readCount(MAX_REPLICAS, Long.BYTES);
             for (int i = 0; i < count; i++) {
-                released.add(reader.fixed64());
+                released.add(reader.readFixed64());
             }
             return new Account(added, removed, received, given, released);
         }
 
-        byte[] encoded() {
-            FrameWriter writer =
-                    new FrameWriter(VERSION).varint(added).varint(removed).zigzag(received);
-            writer.varint(given.size());
-            given.forEach((replica, amount) -> writer.fixed64(replica).varint(amount));
-            writer.varint(released.size());
-            released.forEach(writer::fixed64);
+        byte[] encode() {
+            FrameWriter writer = new FrameWriter(VERSION)
+                    .writeVarint(added)
+                    .writeVarint(removed)
+                    .writeZigzag(received);
+            writer.writeVarint(given.size());
+            given.forEach((replica, amount) -> writer.writeFixed64(replica).writeVarint(amount));
+            writer.writeVarint(released.size());
+            released.forEach(writer::writeFixed64);
             return writer.toBytes();
         }
 
@@ -81,21 +83,21 @@ public record BoundedCounter(Shard shard, DotStore writes) {
                     - given.values().stream().mapToLong(Long::longValue).sum();
         }
 
-        Account adding(long amount) {
+        Account withAdded(long amount) {
             return new Account(added + amount, removed, received, given, released);
         }
 
-        Account removing(long amount) {
+        Account withRemoved(long amount) {
             return new Account(added, removed + amount, received, given, released);
         }
 
-        Account giving(long to, long amount) {
+        Account withGiven(long recipient, long amount) {
             SortedMap<Long, Long> next = new TreeMap<>(given);
-            next.merge(to, amount, Long::sum);
+            next.merge(recipient, amount, Long::sum);
             return new Account(added, removed, received, next, released);
         }
 
-        Account releasing(Collection<Long> replicas) {
+        Account withReleased(Collection<Long> replicas) {
             SortedSet<Long> next = new TreeSet<>(released);
             next.addAll(replicas);
             return new Account(added, removed, received, given, next);
@@ -105,19 +107,19 @@ public record BoundedCounter(Shard shard, DotStore writes) {
          * Without what it says of replicas that have no account: another has taken that over, with the gifts of all, so what was given to
          * them is only gone.
          */
-        Account among(SortedMap<Long, Account> accounts) {
-            long gone = 0;
-            SortedMap<Long, Long> rest = new TreeMap<>();
+        Account restrictedTo(SortedMap<Long, Account> accounts) {
+            long givenToRetired = 0;
+            SortedMap<Long, Long> remainingGifts = new TreeMap<>();
             for (Map.Entry<Long, Long> gift : given.entrySet()) {
                 if (accounts.containsKey(gift.getKey())) {
-                    rest.put(gift.getKey(), gift.getValue());
+                    remainingGifts.put(gift.getKey(), gift.getValue());
                 } else {
-                    gone += gift.getValue();
+                    givenToRetired += gift.getValue();
                 }
             }
             SortedSet<Long> stillReleased = new TreeSet<>(released);
             stillReleased.retainAll(accounts.keySet());
-            return new Account(added, removed, received - gone, rest, stillReleased);
+            return new Account(added, removed, received - givenToRetired, remainingGifts, stillReleased);
         }
     }
 
@@ -129,7 +131,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     /** Whether these bytes are the content of a write to such a counter. */
     public static boolean isContent(byte[] bytes) {
         try {
-            Account.decoded(bytes);
+            Account.decode(bytes);
             return true;
         } catch (MalformedFrameException malformed) {
             return false;
@@ -141,18 +143,18 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         // A taking may be heard of before the addition whose rights it has used.
         return Math.max(
                 0,
-                accounts().values().stream()
+                readAccounts().values().stream()
                         .mapToLong(account -> account.added - account.removed)
                         .sum());
     }
 
     /** What a replica may take away without asking. */
     public long rights(long replica) {
-        return Math.max(0, rights(accounts(), replica));
+        return Math.max(0, rights(readAccounts(), replica));
     }
 
     private static long rights(SortedMap<Long, Account> accounts, long replica) {
-        return isReleased(accounts, replica) ? 0 : left(accounts, replica);
+        return isReleased(accounts, replica) ? 0 : totalRights(accounts, replica);
     }
 
     private static boolean isReleased(SortedMap<Long, Account> accounts, long replica) {
@@ -160,7 +162,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     }
 
     /** The rights in an account, whether its replica may still use them or not. */
-    private static long left(SortedMap<Long, Account> accounts, long replica) {
+    private static long totalRights(SortedMap<Long, Account> accounts, long replica) {
         long rights = accounts.getOrDefault(replica, Account.EMPTY).balance();
         for (Account account : accounts.values()) {
             rights += account.given.getOrDefault(replica, 0L);
@@ -170,13 +172,13 @@ public record BoundedCounter(Shard shard, DotStore writes) {
 
     /** Whether a replica has ever written to the counter, or {@link #opened} it. */
     public boolean hasAccount(long replica) {
-        return accounts().containsKey(replica);
+        return readAccounts().containsKey(replica);
     }
 
     /** The delta by which {@code replica} gets an account, without which nobody gives it anything; empty if it has one. */
     public Delta opened(long replica) {
-        SortedMap<Long, Account> accounts = accounts();
-        return accounts.containsKey(replica) ? Delta.EMPTY : written(accounts, replica, Account.EMPTY);
+        SortedMap<Long, Account> accounts = readAccounts();
+        return accounts.containsKey(replica) ? Delta.EMPTY : writeAccount(accounts, replica, Account.EMPTY);
     }
 
     /**
@@ -185,39 +187,39 @@ public record BoundedCounter(Shard shard, DotStore writes) {
      * @throws IllegalArgumentException if the amount is not positive, or too much was added in all
      */
     public Delta added(long replica, long amount) {
-        SortedMap<Long, Account> accounts = accounts();
-        long before =
+        SortedMap<Long, Account> accounts = readAccounts();
+        long addedSoFar =
                 accounts.values().stream().mapToLong(account -> account.added).sum();
-        if (amount < 1 || amount > MOST - before) {
-            throw new IllegalArgumentException(
-                    "amount must be 1 to " + (MOST - before) + ", as what is added in all is bounded, was " + amount);
+        if (amount < 1 || amount > MOST - addedSoFar) {
+            throw new IllegalArgumentException("amount must be 1 to " + (MOST - addedSoFar)
+                    + ", because the sum of all additions is limited, was " + amount);
         }
-        return written(accounts, replica, account(accounts, replica).adding(amount));
+        return writeAccount(accounts, replica, accountOf(accounts, replica).withAdded(amount));
     }
 
     /** The delta that takes an amount away at {@code replica}; empty if it has no right to do so. */
     public Delta removed(long replica, long amount) {
         requirePositive(amount);
-        SortedMap<Long, Account> accounts = accounts();
+        SortedMap<Long, Account> accounts = readAccounts();
         return rights(accounts, replica) < amount
                 ? Delta.EMPTY
-                : written(accounts, replica, account(accounts, replica).removing(amount));
+                : writeAccount(accounts, replica, accountOf(accounts, replica).withRemoved(amount));
     }
 
     /** The delta that gives back an amount that {@code replica} has taken away, and with it the rights. */
     public Delta returned(long replica, long amount) {
         requirePositive(amount);
-        SortedMap<Long, Account> accounts = accounts();
-        return written(accounts, replica, account(accounts, replica).removing(-amount));
+        SortedMap<Long, Account> accounts = readAccounts();
+        return writeAccount(accounts, replica, accountOf(accounts, replica).withRemoved(-amount));
     }
 
     /** The delta by which {@code replica} gives rights to another; empty if it has fewer, or the other has no account. */
-    public Delta given(long replica, long to, long amount) {
+    public Delta given(long replica, long recipient, long amount) {
         requirePositive(amount);
-        SortedMap<Long, Account> accounts = accounts();
-        return replica == to || !accounts.containsKey(to) || rights(accounts, replica) < amount
+        SortedMap<Long, Account> accounts = readAccounts();
+        return replica == recipient || !accounts.containsKey(recipient) || rights(accounts, replica) < amount
                 ? Delta.EMPTY
-                : written(accounts, replica, account(accounts, replica).giving(to, amount));
+                : writeAccount(accounts, replica, accountOf(accounts, replica).withGiven(recipient, amount));
     }
 
     /**
@@ -225,13 +227,13 @@ public record BoundedCounter(Shard shard, DotStore writes) {
      * else; empty if that was said of all that have an account.
      */
     public Delta released(long replica, Collection<Long> replicas) {
-        SortedMap<Long, Account> accounts = accounts();
-        List<Long> news = replicas.stream()
+        SortedMap<Long, Account> accounts = readAccounts();
+        List<Long> newlyReleased = replicas.stream()
                 .filter(other -> accounts.containsKey(other) && !isReleased(accounts, other))
                 .toList();
-        return news.isEmpty()
+        return newlyReleased.isEmpty()
                 ? Delta.EMPTY
-                : written(accounts, replica, account(accounts, replica).releasing(news));
+                : writeAccount(accounts, replica, accountOf(accounts, replica).withReleased(newlyReleased));
     }
 
     /**
@@ -242,48 +244,50 @@ public record BoundedCounter(Shard shard, DotStore writes) {
      * or still do so, cut off from the others.
      */
     public Delta retired(long replica, CausalContext departed) {
-        SortedMap<Long, Account> accounts = accounts();
-        SortedMap<Long, Account> left = new TreeMap<>(accounts);
-        left.keySet()
+        SortedMap<Long, Account> accounts = readAccounts();
+        SortedMap<Long, Account> retiring = new TreeMap<>(accounts);
+        retiring.keySet()
                 .removeIf(other ->
                         other == replica || !writes.dotsBy(other).leq(departed) || rights(accounts, other) != 0);
-        if (left.isEmpty()) {
+        if (retiring.isEmpty()) {
             return Delta.EMPTY;
         }
-        SortedMap<Long, Account> staying = new TreeMap<>(accounts);
-        staying.keySet().removeAll(left.keySet());
-        Account joined = account(accounts, replica);
-        long rights = left(accounts, replica);
+        SortedMap<Long, Account> remaining = new TreeMap<>(accounts);
+        remaining.keySet().removeAll(retiring.keySet());
+        Account merged = accountOf(accounts, replica);
+        long rights = totalRights(accounts, replica);
         CausalContext replaced = writes.dotsBy(replica);
-        for (Map.Entry<Long, Account> gone : left.entrySet()) {
-            Account account = gone.getValue();
-            rights += left(accounts, gone.getKey());
-            joined = joined.adding(account.added).removing(account.removed).releasing(account.released);
+        for (Map.Entry<Long, Account> retiringEntry : retiring.entrySet()) {
+            Account account = retiringEntry.getValue();
+            rights += totalRights(accounts, retiringEntry.getKey());
+            merged =
+                    merged.withAdded(account.added).withRemoved(account.removed).withReleased(account.released);
             for (Map.Entry<Long, Long> gift : account.given.entrySet()) {
-                joined = gift.getKey() == replica ? joined : joined.giving(gift.getKey(), gift.getValue());
+                merged = gift.getKey() == replica ? merged : merged.withGiven(gift.getKey(), gift.getValue());
             }
-            replaced = replaced.union(writes.dotsBy(gone.getKey()));
+            replaced = replaced.union(writes.dotsBy(retiringEntry.getKey()));
         }
-        joined = joined.among(staying);
-        staying.put(replica, joined);
-        long missing = rights - left(staying, replica);
-        Account whole =
-                new Account(joined.added, joined.removed, joined.received + missing, joined.given, joined.released);
-        return shard.written(replica, writes.key(), whole.encoded(), replaced);
+        merged = merged.restrictedTo(remaining);
+        remaining.put(replica, merged);
+        long missing = rights - totalRights(remaining, replica);
+        Account balanced =
+                new Account(merged.added, merged.removed, merged.received + missing, merged.given, merged.released);
+        return shard.written(replica, writes.key(), balanced.encode(), replaced);
     }
 
-    private Delta written(SortedMap<Long, Account> accounts, long replica, Account account) {
-        return shard.written(replica, writes.key(), account.among(accounts).encoded(), writes.dotsBy(replica));
+    private Delta writeAccount(SortedMap<Long, Account> accounts, long replica, Account account) {
+        return shard.written(
+                replica, writes.key(), account.restrictedTo(accounts).encode(), writes.dotsBy(replica));
     }
 
-    private static Account account(SortedMap<Long, Account> accounts, long replica) {
+    private static Account accountOf(SortedMap<Long, Account> accounts, long replica) {
         return accounts.getOrDefault(replica, Account.EMPTY);
     }
 
     /** By replica, its latest. */
-    private SortedMap<Long, Account> accounts() {
+    private SortedMap<Long, Account> readAccounts() {
         SortedMap<Long, Account> accounts = new TreeMap<>();
-        writes.latest().forEach((replica, write) -> accounts.put(replica, Account.decoded(write.content())));
+        writes.latest().forEach((replica, write) -> accounts.put(replica, Account.decode(write.content())));
         return accounts;
     }
 

@@ -23,7 +23,7 @@ public interface BoundedCounterHandle extends ReplicatedNumber {
      * True once it is taken. False if less is left, as far as this node sees; one that has just joined waits some seconds until it can
      * say so. Fails with {@link RightsNotReceived} if the rights did not come in time; nothing was taken then, nor if the caller has
      * ended this very stage before, as {@code toCompletableFuture().orTimeout(...)} does. Who only stops waiting, by {@code get} with a
-     * time-out or by one on a stage that follows, ends nothing: the amount may be taken all the same.
+     * timeout or by one on a stage that follows, ends nothing: the amount may be taken all the same.
      *
      * @param amount positive
      * @param timeout positive, at most 100 days

@@ -14,8 +14,8 @@ sealed interface CounterContent {
     int PLAIN = 0;
     int TOTAL = 1;
     int RESET = 2;
-    int MOST_REPLICAS = 2048;
-    int MARK_BYTES = 2;
+    int MAX_REPLICAS = 2048;
+    int MIN_MARKER_BYTES = 2;
 
     /**
      * How far a replica had counted.
@@ -23,44 +23,45 @@ sealed interface CounterContent {
      * @param sequence number of its write that said so
      * @param total what it said
      */
-    record Mark(long sequence, long total) {
-        static Mark later(Mark one, Mark other) {
-            return one.sequence > other.sequence ? one : other;
+    record Marker(long sequence, long total) {
+        static Marker latest(Marker left, Marker right) {
+            return left.sequence > right.sequence ? left : right;
         }
 
-        private static Mark read(FrameReader reader) {
-            return new Mark(reader.varint(), reader.zigzag());
+        private static Marker read(FrameReader reader) {
+            return new Marker(reader.readVarint(), reader.readZigzag());
         }
 
         private void write(FrameWriter writer) {
-            writer.varint(sequence).zigzag(total);
+            writer.writeVarint(sequence).writeZigzag(total);
         }
     }
 
     /**
      * All that a replica has added, since its first write to the counter.
      *
-     * @param from its first write, or the last of which a reset is part of this total, with what was reset by then
-     * @param taken replicas that have departed and whose totals are part of this one, as long as a reset may arrive that has
+     * @param baseline its first write, or the last of which a reset is part of this total, with what was reset by then
+     * @param takeovers replicas that have departed and whose totals are part of this one, as long as a reset may arrive that has
      *     seen theirs and not this
      */
-    record Total(long total, Mark from, List<Taken> taken) implements CounterContent {
+    record Total(long total, Marker baseline, List<Takeover> takeovers) implements CounterContent {
         public Total {
-            taken = List.copyOf(taken);
+            takeovers = List.copyOf(takeovers);
         }
 
         @Override
-        public byte[] encoded() {
-            boolean isPlain = from.total == 0 && taken.isEmpty();
+        public byte[] encode() {
+            boolean isPlain = baseline.total == 0 && takeovers.isEmpty();
             FrameWriter writer = new FrameWriter(VERSION)
-                    .varint(isPlain ? PLAIN : TOTAL)
-                    .zigzag(total)
-                    .varint(from.sequence);
+                    .writeVarint(isPlain ? PLAIN : TOTAL)
+                    .writeZigzag(total)
+                    .writeVarint(baseline.sequence);
             if (!isPlain) {
-                writer.zigzag(from.total).varint(taken.size());
-                taken.forEach(one -> {
-                    one.from.write(writer.fixed64(one.replica).varint(one.since));
-                    one.last.write(writer);
+                writer.writeZigzag(baseline.total).writeVarint(takeovers.size());
+                takeovers.forEach(takeover -> {
+                    takeover.baseline.write(
+                            writer.writeFixed64(takeover.replica).writeVarint(takeover.takeoverSequence));
+                    takeover.last.write(writer);
                 });
             }
             return writer.toBytes();
@@ -70,56 +71,57 @@ sealed interface CounterContent {
     /**
      * A replica whose total is part of another's.
      *
-     * @param since the other's write that took it over
-     * @param from what of it had been reset by then
+     * @param takeoverSequence the other's write that took it over
+     * @param baseline what of it had been reset by then
      * @param last what it had reached
      */
-    record Taken(long replica, long since, Mark from, Mark last) {}
+    record Takeover(long replica, long takeoverSequence, Marker baseline, Marker last) {}
 
     /** What a reset has seen, by replica. */
-    record Reset(SortedMap<Long, Mark> seen) implements CounterContent {
+    record Reset(SortedMap<Long, Marker> observed) implements CounterContent {
         @Override
-        public byte[] encoded() {
-            FrameWriter writer = new FrameWriter(VERSION).varint(RESET).varint(seen.size());
-            seen.forEach((replica, mark) -> mark.write(writer.fixed64(replica)));
+        public byte[] encode() {
+            FrameWriter writer = new FrameWriter(VERSION).writeVarint(RESET).writeVarint(observed.size());
+            observed.forEach((replica, marker) -> marker.write(writer.writeFixed64(replica)));
             return writer.toBytes();
         }
     }
 
     /** Whether more than a number has to be kept for the sake of what may be under way. */
     static boolean isUnsettled(byte[] content) {
-        CounterContent decoded = decoded(content);
-        return decoded instanceof Reset || (decoded instanceof Total total && !total.taken.isEmpty());
+        CounterContent decoded = decode(content);
+        return decoded instanceof Reset || (decoded instanceof Total total && !total.takeovers.isEmpty());
     }
 
-    byte[] encoded();
+    byte[] encode();
 
-    static CounterContent decoded(byte[] content) {
+    static CounterContent decode(byte[] content) {
         FrameReader reader = new FrameReader(content, VERSION);
-        int kind = (int) reader.varintAtMost(RESET);
+        int kind = (int) reader.readVarintAtMost(RESET);
         return switch (kind) {
-            case PLAIN -> new Total(reader.zigzag(), new Mark(reader.varint(), 0), List.of());
-            case TOTAL -> new Total(reader.zigzag(), Mark.read(reader), readTaken(reader));
-            case RESET -> new Reset(readSeen(reader));
-            default -> throw new MalformedFrameException("unknown kind of counter content " + kind);
+            case PLAIN -> new Total(reader.readZigzag(), new Marker(reader.readVarint(), 0), List.of());
+            case TOTAL -> new Total(reader.readZigzag(), Marker.read(reader), readTakeovers(reader));
+            case RESET -> new Reset(readObserved(reader));
+            default -> throw new MalformedFrameException("Unknown kind of counter content " + kind);
         };
     }
 
-    private static List<Taken> readTaken(FrameReader reader) {
-        List<Taken> taken = new ArrayList<>();
-        int count = reader.count(MOST_REPLICAS, Long.BYTES + 1 + 2 * MARK_BYTES);
+    private static List<Takeover> readTakeovers(FrameReader reader) {
+        List<Takeover> takeovers = new ArrayList<>();
+        int count = reader.readCount(MAX_REPLICAS, Long.BYTES + 1 + 2 * MIN_MARKER_BYTES);
         for (int i = 0; i < count; i++) {
-            taken.add(new Taken(reader.fixed64(), reader.varint(), Mark.read(reader), Mark.read(reader)));
+            takeovers.add(
+                    new Takeover(reader.readFixed64(), reader.readVarint(), Marker.read(reader), Marker.read(reader)));
         }
-        return taken;
+        return takeovers;
     }
 
-    private static SortedMap<Long, Mark> readSeen(FrameReader reader) {
-        SortedMap<Long, Mark> seen = new TreeMap<>();
-        int count = reader.count(MOST_REPLICAS, Long.BYTES + MARK_BYTES);
+    private static SortedMap<Long, Marker> readObserved(FrameReader reader) {
+        SortedMap<Long, Marker> observed = new TreeMap<>();
+        int count = reader.readCount(MAX_REPLICAS, Long.BYTES + MIN_MARKER_BYTES);
         for (int i = 0; i < count; i++) {
-            seen.put(reader.fixed64(), Mark.read(reader));
+            observed.put(reader.readFixed64(), Marker.read(reader));
         }
-        return seen;
+        return observed;
     }
 }

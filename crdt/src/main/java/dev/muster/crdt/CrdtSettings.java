@@ -8,11 +8,11 @@ import java.time.Duration;
  * @param flushInterval how long local writes are collected before they are sent. Shorter shows writes elsewhere sooner,
  *     longer joins more of them into one message. 1 ms to 10 s, default 20 ms.
  * @param retransmitAfter how long to wait for an acknowledgement before sending again; up to eight times as long for a
- *     neighbour that stays silent. Set it above the 99th percentile of the round trip. Not shorter than {@code
+ *     neighbor that stays silent. Set it above the 99th percentile of the round trip. Not shorter than {@code
  *     flushInterval}; default 300 ms.
- * @param digestInterval how often this node asks each neighbour whether they differ, as the safety net under the deltas; down to a
+ * @param digestInterval how often this node asks each neighbor whether they differ, as the safety net under the deltas; down to a
  *     quarter as often while they do not. Not shorter than {@code retransmitAfter}; default 1 s.
- * @param bufferBytes how much is remembered of what was replaced and removed until all neighbours know, in bytes. One that was
+ * @param bufferBytes how much is remembered of what was replaced and removed until all neighbors know, in bytes. One that was
  *     silent for longer finds it out by comparing digests. 64 KiB to 1 GiB, default 8 MiB.
  * @param maxClockDrift how far another node's clock may be ahead and still be followed by ours. Data from further ahead is
  *     taken, but does not move our clock. 1 ms to 1 h, default 60 s.
@@ -40,7 +40,7 @@ public record CrdtSettings(
         }
     }
 
-    /** The default of every value, for nodes in one data centre. */
+    /** The default of every value, for nodes in one data center. */
     public static CrdtSettings lan() {
         return new CrdtSettings(
                 Duration.ofMillis(20),
@@ -72,14 +72,14 @@ public record CrdtSettings(
         return new CrdtSettings(flushInterval, retransmitAfter, interval, bufferBytes, maxClockDrift, hideAfter);
     }
 
-    /** The same with another bound on what is remembered for neighbours. */
+    /** The same with another bound on what is remembered for neighbors. */
     public CrdtSettings withBufferBytes(int bytes) {
         return new CrdtSettings(flushInterval, retransmitAfter, digestInterval, bytes, maxClockDrift, hideAfter);
     }
 
-    private static void requireBetween(String name, Duration value, Duration least, Duration most) {
-        if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
-            throw new IllegalArgumentException(name + " must be " + least + " to " + most + ", was " + value);
+    private static void requireBetween(String name, Duration value, Duration min, Duration max) {
+        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+            throw new IllegalArgumentException(name + " must be " + min + " to " + max + ", was " + value);
         }
     }
 }

@@ -2,17 +2,17 @@ package dev.muster.crdt;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.durable.DurableLog;
-import dev.muster.crdt.durable.LogAccess;
-import dev.muster.crdt.durable.Prefixes;
-import dev.muster.crdt.keyspace.Slot;
-import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.keyspace.Watching;
-import dev.muster.crdt.presence.Topics;
-import dev.muster.crdt.replication.Abilities;
+import dev.muster.crdt.durable.DurableLogClient;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.crdt.presence.PresenceTopics;
+import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.crdt.replication.MemberRoles;
+import dev.muster.crdt.replication.ReplicationStats;
 import dev.muster.crdt.replication.ReplicatorActor;
-import dev.muster.crdt.replication.Tallies;
 import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
@@ -52,22 +52,22 @@ import org.slf4j.Logger;
 public final class Crdts implements Values, AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Crdts.class);
 
-    private static final long GRACE_MILLIS = 1000;
+    private static final long REPLY_GRACE_MILLIS = 1000;
 
     /** Where Pekko's own actors run: applications block the others. */
     private static final String INTERNAL_DISPATCHER = "pekko.actor.internal-dispatcher";
 
     /** How long a node that stops waits for the store; a phase of the shutdown has five seconds. */
-    private static final Duration STORE_LIMIT = Duration.ofSeconds(4);
+    private static final Duration FINAL_FLUSH_TIMEOUT = Duration.ofSeconds(4);
 
-    private final Store store;
-    private final @Nullable LogAccess log;
-    private final Topics topics;
-    private final Watching watching;
+    private final CrdtStore store;
+    private final @Nullable DurableLogClient log;
+    private final PresenceTopics topics;
+    private final HandleContext handleContext;
     private final Values values;
-    private final Tallies tallies;
+    private final ReplicationStats stats;
     private final ActorRef<ReplicatorActor.Command> actor;
-    private final Subscription members;
+    private final Subscription membershipSubscription;
     private final CompletableFuture<Done> stopped = new CompletableFuture<>();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -75,22 +75,23 @@ public final class Crdts implements Values, AutoCloseable {
             ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
         NodeId self = membership.self().node();
         Cluster cluster = Cluster.get(system);
-        if (Prefixes.inRoles(cluster.getSelfRoles()).isEmpty() != (durableLog == null)) {
+        if (DurableKeyPrefixes.fromRoles(cluster.getSelfRoles()).isEmpty() != (durableLog == null)) {
             throw new IllegalArgumentException(
-                    "a node must have both a log and the roles of durable keys, or neither; its roles were "
+                    "A node must have both a durable log and durable-key roles, or neither; its roles were "
                             + cluster.getSelfRoles());
         }
-        this.log = durableLog == null ? null : new LogAccess(durableLog, ReplicatorActor.ANSWERING);
+        this.log = durableLog == null ? null : new DurableLogClient(durableLog, ReplicatorActor.CALLBACK_EXECUTOR);
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
-        this.store = new Store(self.uid(), clock, System::currentTimeMillis);
-        this.watching = new Watching(blocking, new ReplicationOfHandles());
-        this.values = new StoreValues.Outermost(store, watching);
-        this.topics = new Topics(self, store, watching, settings.hideAfter(), System::nanoTime);
-        this.tallies = new Tallies();
-        var surroundings = new ReplicatorActor.Surroundings(topics, new MemberRoles(() -> rolesIn(cluster)), log);
+        this.store = new CrdtStore(self.uid(), clock, System::currentTimeMillis);
+        this.handleContext = new HandleContext(blocking, new HandleReplication());
+        this.values = new StoreBackedValues.TopLevel(store, handleContext);
+        this.topics = new PresenceTopics(self, store, handleContext, settings.hideAfter(), System::nanoTime);
+        this.stats = new ReplicationStats();
+        var dependencies =
+                new ReplicatorActor.Dependencies(topics, new MemberRoles(() -> readMemberRoles(cluster)), log);
         this.actor = system.systemActorOf(
-                ReplicatorActor.create(self, store, surroundings, tallies, settings, stopped),
+                ReplicatorActor.create(self, store, dependencies, stats, settings, stopped),
                 ReplicatorActor.NAME,
                 DispatcherSelector.fromConfig(INTERNAL_DISPATCHER));
         // What is written here would never leave a node without its replicator, so that must not live on and look well.
@@ -99,14 +100,15 @@ public final class Crdts implements Values, AutoCloseable {
                 system.terminate();
             }
         });
-        this.members = membership.subscribe(event -> actor.tell(new ReplicatorActor.Changed(event)));
+        this.membershipSubscription =
+                membership.subscribe(event -> actor.tell(new ReplicatorActor.MembershipChanged(event)));
     }
 
-    private static Map<NodeId, Set<String>> rolesIn(Cluster cluster) {
+    private static Map<NodeId, Set<String>> readMemberRoles(Cluster cluster) {
         Map<NodeId, Set<String>> roles = new HashMap<>();
         cluster.state()
                 .getMembers()
-                .forEach(member -> roles.put(MembershipView.nodeOf(member.uniqueAddress()), member.getRoles()));
+                .forEach(member -> roles.put(MembershipView.toNodeId(member.uniqueAddress()), member.getRoles()));
         return roles;
     }
 
@@ -118,7 +120,7 @@ public final class Crdts implements Values, AutoCloseable {
      * @param membership of the same system; stays the caller's to close
      */
     public static Crdts start(ActorSystem<?> system, Membership membership, CrdtSettings settings) {
-        return open(system, membership, settings, null);
+        return createAndRegisterShutdown(system, membership, settings, null);
     }
 
     /**
@@ -128,11 +130,11 @@ public final class Crdts implements Values, AutoCloseable {
      * @param log the same for all members
      */
     public static Crdts start(ActorSystem<?> system, Membership membership, CrdtSettings settings, DurableLog log) {
-        return open(system, membership, settings, log);
+        return createAndRegisterShutdown(system, membership, settings, log);
     }
 
     /** Starts the actor, subscribes it to the membership, and has it end when the node leaves the cluster. */
-    private static Crdts open(
+    private static Crdts createAndRegisterShutdown(
             ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
         Crdts node = new Crdts(system, membership, settings, durableLog);
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
@@ -140,9 +142,12 @@ public final class Crdts implements Values, AutoCloseable {
         shutdown.addTask(
                 CoordinatedShutdown.PhaseServiceStop(),
                 "muster-durable-keys",
-                () -> isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : node.storeLastWrites());
+                () -> isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : node.flushDurableWrites());
         // Not earlier: entities may write while they leave memory.
-        shutdown.addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-replicated-data", () -> node.leave(shutdown));
+        shutdown.addTask(
+                CoordinatedShutdown.PhaseClusterLeave(),
+                "muster-replicated-data",
+                () -> node.stopOnClusterLeave(shutdown));
         return node;
     }
 
@@ -154,8 +159,8 @@ public final class Crdts implements Values, AutoCloseable {
      */
     public static List<String> roles(List<String> durableKeys) {
         List<String> roles = new ArrayList<>(
-                Prefixes.parse("muster.durable-keys", durableKeys).roles());
-        roles.add(Abilities.RELAYS);
+                DurableKeyPrefixes.parse("muster.durable-keys", durableKeys).toRoles());
+        roles.add(MemberCapabilities.RELAY_ROLE);
         return List.copyOf(roles);
     }
 
@@ -166,25 +171,27 @@ public final class Crdts implements Values, AutoCloseable {
      * @param timeout positive, at most 100 days
      */
     public CompletionStage<Void> restored(Duration timeout) {
-        LogAccess access = log;
-        if (access == null) {
+        DurableLogClient logClient = log;
+        if (logClient == null) {
             return CompletableFuture.completedFuture(null);
         }
         // Sessions wait until the node is level with all, which the writer is with nobody before it has merged.
-        CompletionStage<Void> level =
-                request(promise -> new ReplicatorActor.CatchUp(SessionToken.NONE, timeout, promise), timeout);
+        CompletionStage<Void> synced = sendRequest(
+                promise -> new ReplicatorActor.CatchUpWithToken(SessionToken.NONE, timeout, promise), timeout);
         CompletionStage<Void> ended = stopped.thenCompose(
-                done -> CompletableFuture.failedFuture(new IllegalStateException("the replication has stopped")));
-        return level.runAfterBoth(catchUp(Level.MAJORITY, timeout), () -> {})
-                .runAfterEither(access.damage(), () -> {})
+                done -> CompletableFuture.failedFuture(new IllegalStateException("CRDT replication has stopped")));
+        return synced.runAfterBoth(catchUp(Level.MAJORITY, timeout), () -> {})
+                .runAfterEither(logClient.corruption(), () -> {})
                 .runAfterEither(ended, () -> {})
                 .exceptionally(cause -> {
                     String reason = stopped.isDone()
-                            ? "this node was downed or stopped before it had the durable keys; start it again"
-                            : access.fault()
-                                    .orElse(
-                                            "durable keys did not arrive within " + timeout.toSeconds()
-                                                    + " s; see whether all members are reachable, and whether one logs a fault of the store");
+                            ? "This node was downed or stopped before the durable keys were restored; "
+                                    + "start it again"
+                            : logClient
+                                    .lastFailure()
+                                    .orElse("Timed out after " + timeout.toSeconds()
+                                            + " s restoring the durable keys. Check that all members are "
+                                            + "reachable and that none logs a store failure.");
                     throw new IllegalStateException(reason, cause);
                 });
     }
@@ -217,7 +224,10 @@ public final class Crdts implements Values, AutoCloseable {
     /** The bounded counters. */
     public BoundedCounters boundedCounters() {
         return key -> new SlotBoundedCounter(
-                store.slot(Store.requireKey(null, key, Key.Type.BOUNDED_COUNTER)), store, watching, this::take);
+                store.slot(CrdtStore.requireValidKey(null, key, Key.Type.BOUNDED_COUNTER)),
+                store,
+                handleContext,
+                this::requestTake);
     }
 
     /**
@@ -235,7 +245,7 @@ public final class Crdts implements Values, AutoCloseable {
      * grows with all keys and sessions.
      */
     public SortedMap<String, Integer> presenceTopics() {
-        return topics.sessionsByTopic();
+        return topics.countSessionsByTopic();
     }
 
     /**
@@ -248,9 +258,10 @@ public final class Crdts implements Values, AutoCloseable {
     public CompletionStage<Void> flush(Level level, Duration timeout) {
         if (level.equals(Level.STORED) && log == null) {
             throw new IllegalStateException(
-                    "this node stores no keys; name them by Node.Builder.durableKeys or muster.durable-keys");
+                    "Cannot flush at level STORED because this node has no durable keys. Set them "
+                            + "with Node.Builder.durableKeys or muster.durable-keys.");
         }
-        return request(promise -> new ReplicatorActor.Flush(level, timeout, promise), timeout);
+        return sendRequest(promise -> new ReplicatorActor.Flush(level, timeout, promise), timeout);
     }
 
     /**
@@ -262,11 +273,11 @@ public final class Crdts implements Values, AutoCloseable {
      * @param timeout positive, at most 100 days. A node that has just joined needs some seconds until it can answer.
      */
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
-        Store.requirePositive("timeout", timeout);
-        SessionToken missing = store.missing(token);
+        CrdtStore.requireValidDuration("timeout", timeout);
+        SessionToken missing = store.missingPartOf(token);
         return missing.equals(SessionToken.NONE)
                 ? CompletableFuture.completedFuture(null)
-                : request(promise -> new ReplicatorActor.CatchUp(missing, timeout, promise), timeout);
+                : sendRequest(promise -> new ReplicatorActor.CatchUpWithToken(missing, timeout, promise), timeout);
     }
 
     /**
@@ -277,13 +288,13 @@ public final class Crdts implements Values, AutoCloseable {
      * @param timeout positive
      */
     public CompletionStage<Void> catchUp(Level level, Duration timeout) {
-        requireMembers(level);
-        return request(promise -> new ReplicatorActor.CatchUpWith(level, timeout, promise), timeout);
+        requireMemberLevel(level);
+        return sendRequest(promise -> new ReplicatorActor.CatchUpWithMembers(level, timeout, promise), timeout);
     }
 
     /** What was done and dropped so far. */
     public CrdtMetrics metrics() {
-        return tallies.metrics();
+        return stats.snapshot();
     }
 
     /**
@@ -298,50 +309,51 @@ public final class Crdts implements Values, AutoCloseable {
      */
     @Override
     public void close() {
-        storeLastWrites().toCompletableFuture().join();
+        flushDurableWrites().toCompletableFuture().join();
         // Twice the actor's own limit, which it keeps to unless its thread does not run.
-        long limitMillis = 2 * ReplicatorActor.CLOSE_LIMIT.toMillis();
+        long timeoutMillis = 2 * ReplicatorActor.CLOSE_TIMEOUT.toMillis();
         try {
-            end().get(limitMillis, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException late) {
-            LOG.warn("the replication did not stop in time; it stops with its actor system");
+            stopReplication().get(timeoutMillis, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException timedOut) {
+            LOG.warn("Timed out waiting for CRDT replication to stop; it will stop with the actor system");
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException impossible) {
-            throw new AssertionError("the replicator never fails its end", impossible);
+            throw new AssertionError("The replicator's stop future must never fail", impossible);
         }
     }
 
-    private static void requireMembers(Level level) {
+    private static void requireMemberLevel(Level level) {
         if (level.equals(Level.STORED)) {
             throw new IllegalArgumentException(
-                    "level must be a number of members, was STORED, which is for flush only");
+                    "level must be a number of members, was STORED, which only flush supports");
         }
     }
 
-    private CompletionStage<Boolean> take(Slot slot, long amount, Duration timeout) {
-        return request(promise -> new ReplicatorActor.Take(slot.key(), amount, timeout, promise), timeout);
+    private CompletionStage<Boolean> requestTake(KeySlot slot, long amount, Duration timeout) {
+        return sendRequest(promise -> new ReplicatorActor.Take(slot.key(), amount, timeout, promise), timeout);
     }
 
     /** The actor keeps to the timeout, unless it has stopped. */
     @SuppressWarnings("FutureReturnValueIgnored") // both futures serve the promise alone
-    private <T> CompletionStage<T> request(
+    private <T> CompletionStage<T> sendRequest(
             Function<CompletableFuture<T>, ReplicatorActor.Command> command, Duration timeout) {
-        Store.requirePositive("timeout", timeout);
+        CrdtStore.requireValidDuration("timeout", timeout);
         CompletableFuture<T> promise = new CompletableFuture<>();
         actor.tell(command.apply(promise));
-        CompletableFuture<Void> late = new CompletableFuture<Void>()
-                .completeOnTimeout(null, timeout.toMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
-        late.thenRunAsync(
-                () -> promise.completeExceptionally(new TimeoutException("the replication does not answer")),
-                ReplicatorActor.ANSWERING);
-        promise.whenComplete((kept, failure) -> late.cancel(false));
+        CompletableFuture<Void> timedOut = new CompletableFuture<Void>()
+                .completeOnTimeout(null, timeout.toMillis() + REPLY_GRACE_MILLIS, TimeUnit.MILLISECONDS);
+        timedOut.thenRunAsync(
+                () -> promise.completeExceptionally(
+                        new TimeoutException("Timed out waiting for a reply from the CRDT replicator")),
+                ReplicatorActor.CALLBACK_EXECUTOR);
+        promise.whenComplete((result, failure) -> timedOut.cancel(false));
         return promise;
     }
 
     /** Does what {@link #close} does, and does not wait for it; nor does the shutdown of a downed node, to which nobody listens. */
-    private CompletionStage<Done> leave(CoordinatedShutdown shutdown) {
-        CompletionStage<Done> ended = end();
+    private CompletionStage<Done> stopOnClusterLeave(CoordinatedShutdown shutdown) {
+        CompletionStage<Done> ended = stopReplication();
         return isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : ended;
     }
 
@@ -351,33 +363,33 @@ public final class Crdts implements Values, AutoCloseable {
                 .isPresent();
     }
 
-    private CompletionStage<Done> storeLastWrites() {
+    private CompletionStage<Done> flushDurableWrites() {
         if (log == null || isClosed.get() || !store.hasWritten()) {
             return CompletableFuture.completedFuture(Done.done());
         }
-        return flush(Level.STORED, STORE_LIMIT).handle((stored, failure) -> {
+        return flush(Level.STORED, FINAL_FLUSH_TIMEOUT).handle((stored, failure) -> {
             if (failure != null) {
-                LOG.warn("this node stops without knowing that its last writes to durable keys are stored");
+                LOG.warn("This node is stopping without confirmation that its last writes to durable keys were stored");
             }
             return Done.done();
         });
     }
 
-    private CompletableFuture<Done> end() {
+    private CompletableFuture<Done> stopReplication() {
         if (isClosed.compareAndSet(false, true)) {
-            store.signalAll();
-            members.close();
-            topics.leave();
+            store.signalAllListeners();
+            membershipSubscription.close();
+            topics.closeLocalSessions();
             actor.tell(ReplicatorActor.Close.INSTANCE);
         }
         return stopped;
     }
 
-    private final class ReplicationOfHandles implements Watching.Replication {
+    private final class HandleReplication implements HandleContext.Replication {
         @Override
-        public CompletionStage<Void> refresh(int shard, Level level, Duration timeout) {
-            requireMembers(level);
-            return request(promise -> new ReplicatorActor.Read(shard, level, timeout, promise), timeout);
+        public CompletionStage<Void> syncShard(int shard, Level level, Duration timeout) {
+            requireMemberLevel(level);
+            return sendRequest(promise -> new ReplicatorActor.Read(shard, level, timeout, promise), timeout);
         }
 
         @Override
@@ -386,8 +398,8 @@ public final class Crdts implements Values, AutoCloseable {
         }
 
         @Override
-        public SessionToken token(Slot slot) {
-            return store.token(slot);
+        public SessionToken createToken(KeySlot slot) {
+            return store.createToken(slot);
         }
 
         @Override

@@ -16,7 +16,7 @@ import java.util.function.Function;
  */
 public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode) {
     private static final Element<String> STRINGS =
-            new Element<>(Element::utf8, b -> new String(b, StandardCharsets.UTF_8));
+            new Element<>(Element::encodeUtf8, b -> new String(b, StandardCharsets.UTF_8));
     private static final Element<Long> LONGS = new Element<>(
             n -> ByteBuffer.allocate(Long.BYTES).putLong(n).array(),
             b -> ByteBuffer.wrap(b).getLong());
@@ -38,7 +38,7 @@ public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode)
      * @throws IllegalStateException if {@code muster-runtime}, which has the encoding, is not on the class path
      */
     public static <T> Element<T> of(Class<T> type) {
-        return DerivedElements.of(type);
+        return DerivedElements.forClass(type);
     }
 
     /** Strings, as UTF-8. */
@@ -59,10 +59,11 @@ public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode)
     /** Values that have a text form, such as enums and identifiers. */
     public static <T> Element<T> text(Function<T, String> format, Function<String, T> parse) {
         return new Element<>(
-                value -> utf8(format.apply(value)), bytes -> parse.apply(new String(bytes, StandardCharsets.UTF_8)));
+                value -> encodeUtf8(format.apply(value)),
+                bytes -> parse.apply(new String(bytes, StandardCharsets.UTF_8)));
     }
 
-    private static byte[] utf8(String text) {
+    private static byte[] encodeUtf8(String text) {
         return Unicode.requireWellFormed("replicated text", text).getBytes(StandardCharsets.UTF_8);
     }
 }

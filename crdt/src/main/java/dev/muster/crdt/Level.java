@@ -16,12 +16,12 @@ public final class Level {
 
     private final String name;
     private final int divisor;
-    private final int more;
+    private final int offset;
 
-    private Level(String name, int divisor, int more) {
+    private Level(String name, int divisor, int offset) {
         this.name = name;
         this.divisor = divisor;
-        this.more = more;
+        this.offset = offset;
     }
 
     /**
@@ -38,7 +38,7 @@ public final class Level {
 
     /** How many it takes in a cluster of this size; may be more than there are. */
     public int needed(int members) {
-        return (divisor == 0 ? 0 : members / divisor) + more;
+        return (divisor == 0 ? 0 : members / divisor) + offset;
     }
 
     @Override

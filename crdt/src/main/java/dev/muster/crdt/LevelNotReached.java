@@ -14,8 +14,9 @@ public final class LevelNotReached extends RuntimeException {
     public LevelNotReached(Level level, int reached, int needed) {
         super(
                 level.equals(Level.STORED)
-                        ? "the writes are not known to be stored yet: the store fails or is slow, members change, or too many flushes wait"
-                        : "level " + level + " must be reached by " + needed + " members, was by " + reached);
+                        ? "The writes were not confirmed as stored: the store is failing or slow, the "
+                                + "membership is changing, or too many flushes are waiting"
+                        : "Level " + level + " requires " + needed + " members, but only " + reached + " responded");
         this.reached = reached;
         this.needed = needed;
     }

@@ -11,9 +11,8 @@ public final class NotCaughtUp extends RuntimeException {
 
     /** Says how many parts were waited for, how many have come, and whether the rest is lost. */
     public NotCaughtUp(int reached, int needed, boolean isLost) {
-        super("this node must have all that the session has seen to go on, got " + reached + " of " + needed
-                + " parts it lacked"
-                + (isLost ? "; the rest is lost with the nodes that wrote it" : " in time"));
+        super("This node has not caught up with the session token: received " + reached + " of " + needed
+                + " missing parts" + (isLost ? "; the rest is lost with the nodes that wrote it" : " in time"));
         this.isLost = isLost;
     }
 

@@ -1,8 +1,8 @@
 package dev.muster.crdt;
 
-import dev.muster.crdt.CounterContent.Mark;
+import dev.muster.crdt.CounterContent.Marker;
 import dev.muster.crdt.CounterContent.Reset;
-import dev.muster.crdt.CounterContent.Taken;
+import dev.muster.crdt.CounterContent.Takeover;
 import dev.muster.crdt.CounterContent.Total;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
@@ -38,7 +38,7 @@ public record PNCounter(Shard shard, DotStore writes) {
     /** Whether these bytes are the content of a write to a counter. */
     public static boolean isContent(byte[] bytes) {
         try {
-            CounterContent.decoded(bytes);
+            CounterContent.decode(bytes);
             return true;
         } catch (MalformedFrameException malformed) {
             return false;
@@ -47,25 +47,32 @@ public record PNCounter(Shard shard, DotStore writes) {
 
     /** The delta that sets the total of {@code replica}, which nobody else may write for. */
     public Delta totalled(long replica, long total) {
-        Reading now = new Reading();
-        Reading.Count own = now.counts.get(replica);
+        DecodedWrites decoded = new DecodedWrites();
+        DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
         return own == null
-                ? shard.written(replica, writes.key(), now.begun(replica, total).encoded(), now.deleted(replica))
+                ? shard.written(
+                        replica,
+                        writes.key(),
+                        decoded.newTotal(replica, total).encode(),
+                        decoded.deletedTotalDot(replica))
                 : shard.written(
                         replica,
                         writes.key(),
-                        new Total(total, own.total.from(), own.total.taken()).encoded(),
+                        new Total(total, own.total.baseline(), own.total.takeovers()).encode(),
                         own.dots);
     }
 
     /** The delta by which {@code replica} takes back all that is counted here; empty if nothing is. */
     public Delta reset(long replica) {
-        Reading now = new Reading();
-        boolean isZero = now.counts.values().stream().allMatch(count -> count.value() == 0);
+        DecodedWrites decoded = new DecodedWrites();
+        boolean isZero = decoded.counts.values().stream().allMatch(replicaCount -> replicaCount.value() == 0);
         return isZero
                 ? Delta.EMPTY
                 : shard.written(
-                        replica, writes.key(), new Reset(now.seen()).encoded(), now.dotsOfResets(write -> true));
+                        replica,
+                        writes.key(),
+                        new Reset(decoded.observedMarkers()).encode(),
+                        decoded.dotsOfResets(write -> true));
     }
 
     /**
@@ -73,10 +80,10 @@ public record PNCounter(Shard shard, DotStore writes) {
      * #settled}.
      */
     public Delta deleted(long replica) {
-        Reading now = new Reading();
-        return now.counts.isEmpty()
+        DecodedWrites decoded = new DecodedWrites();
+        return decoded.counts.isEmpty()
                 ? Delta.EMPTY
-                : shard.written(replica, writes.key(), new Reset(now.seen()).encoded(), writes.dots());
+                : shard.written(replica, writes.key(), new Reset(decoded.observedMarkers()).encode(), writes.dots());
     }
 
     /**
@@ -85,38 +92,44 @@ public record PNCounter(Shard shard, DotStore writes) {
      */
     public Delta retired(long replica, CausalContext departed) {
         return shard.together(List.of(
-                now -> in(now, writes.key()).totalsRetired(replica, departed),
-                now -> in(now, writes.key()).resetsRetired(replica, departed)));
+                current -> in(current, writes.key()).retireTotals(replica, departed),
+                current -> in(current, writes.key()).retireResets(replica, departed)));
     }
 
-    private Delta totalsRetired(long replica, CausalContext departed) {
-        Reading now = new Reading();
-        List<Reading.Count> left = now.counts.values().stream()
-                .filter(count -> count.replica != replica && count.dots.leq(departed))
+    private Delta retireTotals(long replica, CausalContext departed) {
+        DecodedWrites decoded = new DecodedWrites();
+        List<DecodedWrites.ReplicaCount> retiring = decoded.counts.values().stream()
+                .filter(replicaCount -> replicaCount.replica != replica && replicaCount.dots.leq(departed))
                 .toList();
-        if (left.isEmpty()) {
+        if (retiring.isEmpty()) {
             return Delta.EMPTY;
         }
-        Reading.Count own = now.counts.get(replica);
-        Total before = own == null ? now.begun(replica, 0) : own.total;
-        long total = before.total();
-        List<Taken> taken = new ArrayList<>(before.taken());
-        CausalContext replaced = own == null ? now.deleted(replica) : own.dots;
-        for (Reading.Count count : left) {
-            Total found = count.total.taken().isEmpty() ? count.total : count.settled();
-            total += found.total() - found.from().total();
-            taken.add(new Taken(count.replica, now.next(replica), found.from(), count.mark()));
-            replaced = replaced.union(count.dots);
+        DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
+        Total previous = own == null ? decoded.newTotal(replica, 0) : own.total;
+        long total = previous.total();
+        List<Takeover> takeovers = new ArrayList<>(previous.takeovers());
+        CausalContext replaced = own == null ? decoded.deletedTotalDot(replica) : own.dots;
+        for (DecodedWrites.ReplicaCount replicaCount : retiring) {
+            Total retiringTotal =
+                    replicaCount.total.takeovers().isEmpty() ? replicaCount.total : replicaCount.withResetsApplied();
+            total += retiringTotal.total() - retiringTotal.baseline().total();
+            takeovers.add(new Takeover(
+                    replicaCount.replica,
+                    decoded.nextSequence(replica),
+                    retiringTotal.baseline(),
+                    replicaCount.toMarker()));
+            replaced = replaced.union(replicaCount.dots);
         }
-        return shard.written(replica, writes.key(), new Total(total, before.from(), taken).encoded(), replaced);
+        return shard.written(
+                replica, writes.key(), new Total(total, previous.baseline(), takeovers).encode(), replaced);
     }
 
-    private Delta resetsRetired(long replica, CausalContext departed) {
-        Reading now = new Reading();
-        return now.dotsOfResets(write -> departed.contains(write.dot())).isEmpty()
+    private Delta retireResets(long replica, CausalContext departed) {
+        DecodedWrites decoded = new DecodedWrites();
+        return decoded.dotsOfResets(write -> departed.contains(write.dot())).isEmpty()
                 ? Delta.EMPTY
                 : shard.written(
-                        replica, writes.key(), new Reset(now.resets).encoded(), now.dotsOfResets(write -> true));
+                        replica, writes.key(), new Reset(decoded.resets).encode(), decoded.dotsOfResets(write -> true));
     }
 
     /** Whether who writes this content has to drop some of it later; see {@link #settled}. */
@@ -126,16 +139,18 @@ public record PNCounter(Shard shard, DotStore writes) {
 
     /** What all must have seen before {@code replica} may call {@link #settled}; empty if it has no reason to. */
     public CausalContext unsettled(long replica) {
-        Reading now = new Reading();
-        Reading.Count own = now.counts.get(replica);
+        DecodedWrites decoded = new DecodedWrites();
+        DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
         CausalContext.Builder dots = new CausalContext.Builder();
         if (own != null) {
-            own.total.taken().forEach(taken -> dots.add(replica, taken.since(), taken.since()));
+            own.total
+                    .takeovers()
+                    .forEach(takeover -> dots.add(replica, takeover.takeoverSequence(), takeover.takeoverSequence()));
         }
         CausalContext takeovers = dots.build();
         boolean hasReset =
-                !now.dotsOfResets(write -> write.replica() == replica).isEmpty();
-        return takeovers.isEmpty() && !hasReset ? takeovers : takeovers.union(now.dotsOfResets(write -> true));
+                !decoded.dotsOfResets(write -> write.replica() == replica).isEmpty();
+        return takeovers.isEmpty() && !hasReset ? takeovers : takeovers.union(decoded.dotsOfResets(write -> true));
     }
 
     /**
@@ -144,116 +159,122 @@ public record PNCounter(Shard shard, DotStore writes) {
      */
     public Delta settled(long replica) {
         return shard.together(List.of(
-                now -> in(now, writes.key()).totalSettled(replica),
-                now -> in(now, writes.key()).resetsSettled(replica)));
+                current -> in(current, writes.key()).compactTotal(replica),
+                current -> in(current, writes.key()).compactResets(replica)));
     }
 
-    private Delta totalSettled(long replica) {
-        Reading.Count own = new Reading().counts.get(replica);
-        return own == null || own.total.taken().isEmpty()
+    private Delta compactTotal(long replica) {
+        DecodedWrites.ReplicaCount own = new DecodedWrites().counts.get(replica);
+        return own == null || own.total.takeovers().isEmpty()
                 ? Delta.EMPTY
-                : shard.written(replica, writes.key(), own.settled().encoded(), own.dots);
+                : shard.written(replica, writes.key(), own.withResetsApplied().encode(), own.dots);
     }
 
-    private Delta resetsSettled(long replica) {
-        Reading now = new Reading();
-        CausalContext own = now.dotsOfResets(write -> write.replica() == replica);
-        SortedMap<Long, Mark> needed = new TreeMap<>(now.resets);
-        needed.entrySet().removeIf(seen -> !now.needs(seen.getKey(), seen.getValue()));
-        if (own.isEmpty() || needed.equals(now.resets)) {
+    private Delta compactResets(long replica) {
+        DecodedWrites decoded = new DecodedWrites();
+        CausalContext own = decoded.dotsOfResets(write -> write.replica() == replica);
+        SortedMap<Long, Marker> needed = new TreeMap<>(decoded.resets);
+        needed.entrySet().removeIf(seen -> !decoded.isMarkerNeeded(seen.getKey(), seen.getValue()));
+        if (own.isEmpty() || needed.equals(decoded.resets)) {
             return Delta.EMPTY;
         }
         return needed.isEmpty()
                 ? shard.removed(replica, own)
-                : shard.written(replica, writes.key(), new Reset(needed).encoded(), own);
+                : shard.written(replica, writes.key(), new Reset(needed).encode(), own);
     }
 
     /** The sum of all that was added and not reset; beyond the range of a long it wraps around. */
     public long value() {
         long sum = 0;
-        for (Reading.Count count : new Reading().counts.values()) {
-            sum += count.value();
+        for (DecodedWrites.ReplicaCount replicaCount : new DecodedWrites().counts.values()) {
+            sum += replicaCount.value();
         }
         return sum;
     }
 
     /** The total of one replica, with what was reset of it. */
     public long total(long replica) {
-        Reading.Count count = new Reading().counts.get(replica);
-        return count == null ? 0 : count.total.total();
+        DecodedWrites.ReplicaCount replicaCount = new DecodedWrites().counts.get(replica);
+        return replicaCount == null ? 0 : replicaCount.total.total();
     }
 
     /** Whether nobody has added anything since it was deleted. */
     public boolean isEmpty() {
-        return new Reading().counts.isEmpty();
+        return new DecodedWrites().counts.isEmpty();
     }
 
     /** The writes, decoded. */
-    private final class Reading {
-        final SortedMap<Long, Count> counts = new TreeMap<>();
+    private final class DecodedWrites {
+        final SortedMap<Long, ReplicaCount> counts = new TreeMap<>();
         /** By replica: the furthest that a reset has seen. */
-        final SortedMap<Long, Mark> resets = new TreeMap<>();
+        final SortedMap<Long, Marker> resets = new TreeMap<>();
 
-        private final List<Write> resetting = new ArrayList<>();
+        private final List<Write> resetWrites = new ArrayList<>();
 
-        Reading() {
+        DecodedWrites() {
             writes.forEach(write -> {
-                CounterContent content = CounterContent.decoded(write.content());
+                CounterContent content = CounterContent.decode(write.content());
                 if (content instanceof Total total) {
-                    Count count = new Count(write.replica(), write.sequence(), total, CausalContext.of(write.dot()));
-                    counts.merge(write.replica(), count, Count::and);
+                    ReplicaCount replicaCount =
+                            new ReplicaCount(write.replica(), write.sequence(), total, CausalContext.of(write.dot()));
+                    counts.merge(write.replica(), replicaCount, ReplicaCount::merge);
                 } else if (content instanceof Reset reset) {
-                    reset.seen().forEach((replica, mark) -> resets.merge(replica, mark, Mark::later));
-                    resetting.add(write);
+                    reset.observed().forEach((replica, marker) -> resets.merge(replica, marker, Marker::latest));
+                    resetWrites.add(write);
                 } else {
-                    throw new AssertionError("unhandled " + content);
+                    throw new AssertionError("Unhandled counter content " + content);
                 }
             });
         }
 
-        long next(long replica) {
+        long nextSequence(long replica) {
             return shard.context().next(replica).sequence();
         }
 
         /** A first total. If there was another before, which was deleted, resets that have seen that have not seen this. */
-        Total begun(long replica, long total) {
-            return new Total(total, new Mark(next(replica), 0), List.of());
+        Total newTotal(long replica, long total) {
+            return new Total(total, new Marker(nextSequence(replica), 0), List.of());
         }
 
         /** The last total before, if it was deleted: whoever gets the next one must not go on with that. */
-        CausalContext deleted(long replica) {
-            Mark last = resets.get(replica);
+        CausalContext deletedTotalDot(long replica) {
+            Marker last = resets.get(replica);
             return last == null ? CausalContext.EMPTY : CausalContext.of(replica, last.sequence(), last.sequence());
         }
 
         /** What a reset made now has seen. */
-        SortedMap<Long, Mark> seen() {
-            SortedMap<Long, Mark> seen = new TreeMap<>(resets);
-            counts.forEach((replica, count) -> {
-                seen.merge(replica, count.mark(), Mark::later);
+        SortedMap<Long, Marker> observedMarkers() {
+            SortedMap<Long, Marker> seen = new TreeMap<>(resets);
+            counts.forEach((replica, replicaCount) -> {
+                seen.merge(replica, replicaCount.toMarker(), Marker::latest);
                 // Who has not heard of the takeover yet has to know what became of the other's own total.
-                count.total.taken().forEach(taken -> seen.merge(taken.replica(), taken.last(), Mark::later));
+                replicaCount
+                        .total
+                        .takeovers()
+                        .forEach(takeover -> seen.merge(takeover.replica(), takeover.last(), Marker::latest));
             });
             return seen;
         }
 
         /** Whether a total could not be read without this mark. */
-        boolean needs(long replica, Mark mark) {
-            Count count = counts.get(replica);
-            return (count != null && mark.equals(count.reset()) && !mark.equals(count.total.from()))
+        boolean isMarkerNeeded(long replica, Marker marker) {
+            ReplicaCount replicaCount = counts.get(replica);
+            return (replicaCount != null
+                            && marker.equals(replicaCount.applicableReset())
+                            && !marker.equals(replicaCount.total.baseline()))
                     || counts.values().stream()
-                            .flatMap(other -> other.total.taken().stream())
-                            .anyMatch(taken -> taken.replica() == replica);
+                            .flatMap(other -> other.total.takeovers().stream())
+                            .anyMatch(takeover -> takeover.replica() == replica);
         }
 
         CausalContext dotsOfResets(Predicate<Write> filter) {
             CausalContext.Builder dots = new CausalContext.Builder();
-            resetting.stream().filter(filter).forEach(write -> dots.add(write.dot()));
+            resetWrites.stream().filter(filter).forEach(write -> dots.add(write.dot()));
             return dots.build();
         }
 
         /** What one replica has counted. */
-        final class Count {
+        final class ReplicaCount {
             final long replica;
             final long sequence;
             final Total total;
@@ -264,52 +285,52 @@ public record PNCounter(Shard shard, DotStore writes) {
              */
             final CausalContext dots;
 
-            Count(long replica, long sequence, Total total, CausalContext dots) {
+            ReplicaCount(long replica, long sequence, Total total, CausalContext dots) {
                 this.replica = replica;
                 this.sequence = sequence;
                 this.total = total;
                 this.dots = dots;
             }
 
-            Count and(Count other) {
-                Count latest = sequence > other.sequence ? this : other;
-                return new Count(replica, latest.sequence, latest.total, dots.union(other.dots));
+            ReplicaCount merge(ReplicaCount other) {
+                ReplicaCount latest = sequence > other.sequence ? this : other;
+                return new ReplicaCount(replica, latest.sequence, latest.total, dots.union(other.dots));
             }
 
-            Mark mark() {
-                return new Mark(sequence, total.total());
+            Marker toMarker() {
+                return new Marker(sequence, total.total());
             }
 
             /** What counts of the total. */
             long value() {
-                Mark from = settled().from();
-                return sequence < from.sequence() ? 0 : total.total() - from.total();
+                Marker baseline = withResetsApplied().baseline();
+                return sequence < baseline.sequence() ? 0 : total.total() - baseline.total();
             }
 
             /** The same total with all resets seen here in one mark. */
-            Total settled() {
-                Mark reset = reset();
-                Mark from = reset == null ? total.from() : reset;
-                long gone = from.total();
-                for (Taken taken : total.taken()) {
-                    Mark seen = resets.get(taken.replica());
-                    boolean isUnseen = reset == null || reset.sequence() < taken.since();
-                    if (isUnseen
+            Total withResetsApplied() {
+                Marker reset = applicableReset();
+                Marker baseline = reset == null ? total.baseline() : reset;
+                long resetAmount = baseline.total();
+                for (Takeover takeover : total.takeovers()) {
+                    Marker seen = resets.get(takeover.replica());
+                    boolean isTakeoverUnobserved = reset == null || reset.sequence() < takeover.takeoverSequence();
+                    if (isTakeoverUnobserved
                             && seen != null
-                            && seen.sequence() >= taken.from().sequence()) {
+                            && seen.sequence() >= takeover.baseline().sequence()) {
                         // A reset may have seen more of it than was there to be taken over.
-                        Mark most = seen.sequence() > taken.last().sequence() ? taken.last() : seen;
-                        gone += most.total() - taken.from().total();
+                        Marker capped = seen.sequence() > takeover.last().sequence() ? takeover.last() : seen;
+                        resetAmount += capped.total() - takeover.baseline().total();
                     }
                 }
-                Mark settled = gone == from.total() ? from : new Mark(sequence, gone);
+                Marker settled = resetAmount == baseline.total() ? baseline : new Marker(sequence, resetAmount);
                 return new Total(total.total(), settled, List.of());
             }
 
             /** The reset that has seen most of the total, if that is more than the total knows itself. */
-            private @Nullable Mark reset() {
-                Mark reset = resets.get(replica);
-                return reset != null && reset.sequence() >= total.from().sequence() ? reset : null;
+            private @Nullable Marker applicableReset() {
+                Marker reset = resets.get(replica);
+                return reset != null && reset.sequence() >= total.baseline().sequence() ? reset : null;
             }
         }
     }

@@ -73,7 +73,8 @@ public interface Presence {
      * @param interval 0 to 100 days, from the end of a call to the next
      */
     default Subscription subscribe(Duration grace, Duration interval, Consumer<Diff> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " takes no interval");
+        throw new UnsupportedOperationException(
+                getClass().getName() + " does not support subscribing with an interval");
     }
 
     /** A presence of our own; closing it makes it disappear everywhere. Safe for use from any thread. */

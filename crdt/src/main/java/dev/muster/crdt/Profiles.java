@@ -58,19 +58,22 @@ public record Profiles<P>(
         Map<String, P> profiles = new TreeMap<>();
         if (!keys.isEmpty()) {
             keys.forEach(key -> profiles.put(key, fallback.apply(key)));
-            lookedUp(new TreeSet<>(keys)).forEach(profiles::replace);
+            lookUpOrEmpty(new TreeSet<>(keys)).forEach(profiles::replace);
         }
         return Collections.unmodifiableMap(profiles);
     }
 
-    private Map<String, P> lookedUp(SortedSet<String> keys) {
+    private Map<String, P> lookUpOrEmpty(SortedSet<String> keys) {
         try {
             return Collections.unmodifiableMap(
                     lookUp.apply(keys).toCompletableFuture().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } catch (Exception failure) {
-            LOG.warn("The profiles of [{}] keys were not found in time; the fallback stands in", keys.size(), failure);
+            LOG.warn(
+                    "The profile lookup for [{}] presence keys failed or timed out; using fallback profiles",
+                    keys.size(),
+                    failure);
         }
         return Map.of();
     }

@@ -28,17 +28,17 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
 
     @Override
     public Delta added(long replica, byte[] element) {
-        return shard.written(replica, writes.key(), content(element, ADDED), dotsOf(element));
+        return shard.written(replica, writes.key(), encodeContent(element, ADDED), dotsOf(element));
     }
 
     @Override
     public Delta removed(long replica, byte[] element) {
-        return shard.written(replica, writes.key(), content(element, REMOVED), dotsOf(element));
+        return shard.written(replica, writes.key(), encodeContent(element, REMOVED), dotsOf(element));
     }
 
     @Override
     public boolean contains(byte[] element) {
-        return writes.contains(content(element, ADDED)) && !writes.contains(content(element, REMOVED));
+        return writes.contains(encodeContent(element, ADDED)) && !writes.contains(encodeContent(element, REMOVED));
     }
 
     /** Whether no element is in the set. */
@@ -86,12 +86,12 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
     }
 
     private CausalContext dotsOf(byte[] element) {
-        return writes.dotsOf(content(element, ADDED)).union(writes.dotsOf(content(element, REMOVED)));
+        return writes.dotsOf(encodeContent(element, ADDED)).union(writes.dotsOf(encodeContent(element, REMOVED)));
     }
 
-    private static byte[] content(byte[] element, byte what) {
+    private static byte[] encodeContent(byte[] element, byte operation) {
         byte[] content = Arrays.copyOf(element, element.length + 1);
-        content[element.length] = what;
+        content[element.length] = operation;
         return content;
     }
 }

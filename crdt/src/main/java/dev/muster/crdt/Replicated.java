@@ -55,11 +55,11 @@ public interface Replicated<V> {
      * The same for who has seen a value already: nothing comes until there is another that is newer. An equal one may come once if
      * somebody wrote meanwhile, or left, and always does from a map.
      *
-     * @param last of the {@link Change} that was seen last, by a stream of any node. Fails with {@link NotCaughtUp} as
+     * @param resumeToken of the {@link Change} that was seen last, by a stream of any node. Fails with {@link NotCaughtUp} as
      *     {@link #read(SessionToken, Duration)} does if this node is behind it for too long; begin without it, then.
      * @param timeout positive, at most 100 days, for each time it is run
      */
-    Source<Change<V>, NotUsed> changes(SessionToken last, Duration timeout);
+    Source<Change<V>, NotUsed> changes(SessionToken resumeToken, Duration timeout);
 
     /**
      * Calls the listener with the value now, then after changes, at most once in each interval. A change after a quiet interval is told at
@@ -70,6 +70,7 @@ public interface Replicated<V> {
      * @param interval 0 to 100 days, from the end of a call to the next
      */
     default Subscription subscribe(Duration interval, Consumer<? super V> listener) {
-        throw new UnsupportedOperationException(getClass().getName() + " takes no interval");
+        throw new UnsupportedOperationException(
+                getClass().getName() + " does not support subscribing with an interval");
     }
 }

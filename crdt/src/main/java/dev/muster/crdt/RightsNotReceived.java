@@ -12,7 +12,7 @@ public final class RightsNotReceived extends RuntimeException {
 
     /** Says how much this node could take and how much was wanted. */
     public RightsNotReceived(String key, long rights, long amount) {
-        super("counter [" + key + "] must give rights to " + amount + " in time, gave " + rights);
+        super("Timed out waiting for rights to bounded counter [" + key + "]: needed " + amount + ", had " + rights);
         this.rights = rights;
         this.amount = amount;
     }

@@ -33,22 +33,22 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
     public static final SessionToken NONE = new SessionToken(Collections.emptySortedMap(), 0);
 
     private static final int VERSION = 1;
-    private static final int MOST_BYTES = MOST_CHARACTERS / 4 * 3;
+    private static final int MAX_BYTES = MOST_CHARACTERS / 4 * 3;
 
     /** More than any replica ever writes. */
-    private static final long MOST_WRITES = 1L << 62;
+    private static final long MAX_SEQUENCE = 1L << 62;
 
     /** The least a shard takes. */
-    private static final int PART_BYTES = 2;
+    private static final int MIN_SHARD_BYTES = 2;
 
-    private static final int ENTRY_BYTES = 2;
+    private static final int MIN_ENTRY_BYTES = 2;
 
     /** Copies the map and checks that the text is not too long. */
     public SessionToken {
         seen = Collections.unmodifiableSortedMap(new TreeMap<>(seen));
-        int characters = text(seen, content).length();
+        int characters = encode(seen, content).length();
         if (characters > MOST_CHARACTERS) {
-            throw new IllegalArgumentException("a session token must have at most " + MOST_CHARACTERS
+            throw new IllegalArgumentException("A session token must have at most " + MOST_CHARACTERS
                     + " characters, would have " + characters + " for keys in " + seen.size() + " shards");
         }
     }
@@ -65,12 +65,12 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
         }
         if (text.length() > MOST_CHARACTERS) {
             throw new IllegalArgumentException(
-                    "a session token must have at most " + MOST_CHARACTERS + " characters, had " + text.length());
+                    "A session token must have at most " + MOST_CHARACTERS + " characters, had " + text.length());
         }
         try {
-            return read(new FrameReader(Base64.getUrlDecoder().decode(text), VERSION));
+            return decode(new FrameReader(Base64.getUrlDecoder().decode(text), VERSION));
         } catch (MalformedFrameException | IllegalArgumentException malformed) {
-            throw new IllegalArgumentException("text must be that of a session token: " + malformed.getMessage());
+            throw new IllegalArgumentException("text must be a valid session token: " + malformed.getMessage());
         }
     }
 
@@ -87,52 +87,52 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
         if (equals(NONE)) {
             return other;
         }
-        SortedMap<Integer, CausalContext> both = new TreeMap<>(seen);
-        other.seen.forEach((shard, context) -> both.merge(shard, context, CausalContext::union));
-        return new SessionToken(both, content == other.content ? content : 0);
+        SortedMap<Integer, CausalContext> merged = new TreeMap<>(seen);
+        other.seen.forEach((shard, context) -> merged.merge(shard, context, CausalContext::union));
+        return new SessionToken(merged, content == other.content ? content : 0);
     }
 
     /** The text to keep: letters, digits, {@code -} and {@code _} only. */
     @Override
     public String toString() {
-        return text(seen, content);
+        return encode(seen, content);
     }
 
-    private static String text(SortedMap<Integer, CausalContext> seen, long content) {
+    private static String encode(SortedMap<Integer, CausalContext> seen, long content) {
         if (seen.isEmpty()) {
             return "";
         }
         SortedSet<Long> all = new TreeSet<>();
         seen.values().forEach(context -> all.addAll(context.replicas()));
         List<Long> replicas = new ArrayList<>(all);
-        FrameWriter writer = new FrameWriter(VERSION).fixed64(content).varint(replicas.size());
-        replicas.forEach(writer::fixed64);
-        writer.varint(seen.size());
+        FrameWriter writer = new FrameWriter(VERSION).writeFixed64(content).writeVarint(replicas.size());
+        replicas.forEach(writer::writeFixed64);
+        writer.writeVarint(seen.size());
         seen.forEach((shard, context) -> {
-            writer.varint(shard).varint(context.runCount());
-            context.forEachRun((replica, first, last) ->
-                    writer.varint(Collections.binarySearch(replicas, replica)).varint(last));
+            writer.writeVarint(shard).writeVarint(context.runCount());
+            context.forEachRun((replica, first, last) -> writer.writeVarint(Collections.binarySearch(replicas, replica))
+                    .writeVarint(last));
         });
         return Base64.getUrlEncoder().withoutPadding().encodeToString(writer.toBytes());
     }
 
-    private static SessionToken read(FrameReader reader) {
-        long content = reader.fixed64();
+    private static SessionToken decode(FrameReader reader) {
+        long content = reader.readFixed64();
         List<Long> replicas = new ArrayList<>();
-        for (int left = reader.count(MOST_BYTES, Long.BYTES); left > 0; left--) {
-            replicas.add(reader.fixed64());
+        for (int remaining = reader.readCount(MAX_BYTES, Long.BYTES); remaining > 0; remaining--) {
+            replicas.add(reader.readFixed64());
         }
         SortedMap<Integer, CausalContext> seen = new TreeMap<>();
-        for (int left = reader.count(Key.SHARDS, PART_BYTES); left > 0; left--) {
-            int shard = (int) reader.varintAtMost(Key.SHARDS - 1);
+        for (int remaining = reader.readCount(Key.SHARDS, MIN_SHARD_BYTES); remaining > 0; remaining--) {
+            int shard = (int) reader.readVarintAtMost(Key.SHARDS - 1);
             CausalContext.Builder context = new CausalContext.Builder();
-            for (int entries = reader.count(replicas.size(), ENTRY_BYTES); entries > 0; entries--) {
-                long replica = replicas.get((int) reader.varintAtMost(replicas.size() - 1L));
-                context.add(replica, 1, reader.varintAtMost(MOST_WRITES));
+            for (int entries = reader.readCount(replicas.size(), MIN_ENTRY_BYTES); entries > 0; entries--) {
+                long replica = replicas.get((int) reader.readVarintAtMost(replicas.size() - 1L));
+                context.add(replica, 1, reader.readVarintAtMost(MAX_SEQUENCE));
             }
             seen.put(shard, context.build());
         }
-        reader.end();
+        reader.expectEnd();
         return new SessionToken(seen, content);
     }
 }

@@ -1,60 +1,64 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Delta;
-import dev.muster.crdt.keyspace.Slot;
-import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.KeySlot;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A handle on a bounded counter, over its slot. */
-record SlotBoundedCounter(Slot slot, Store store, Watching watching, Taking taking)
-        implements BoundedCounterHandle, NumberHandle {
+record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleContext, RemoteTaker remoteTaker)
+        implements BoundedCounterHandle, SlotNumberHandle {
     /** Takes an amount for which this node has to ask others. */
     @FunctionalInterface
-    interface Taking {
-        CompletionStage<Boolean> take(Slot slot, long amount, Duration timeout);
+    interface RemoteTaker {
+        CompletionStage<Boolean> take(KeySlot slot, long amount, Duration timeout);
     }
 
     @Override
     public void add(long amount) {
-        store.write(slot.shard(), shard -> BoundedCounter.in(shard, slot.key()).added(store.replica(), amount));
+        store.write(
+                slot.shardNumber(),
+                shard -> BoundedCounter.in(shard, slot.key()).added(store.replica(), amount));
     }
 
     @Override
     public CompletionStage<Boolean> take(long amount, Duration timeout) {
         boolean[] isTaken = {false};
-        store.write(slot.shard(), shard -> {
+        store.write(slot.shardNumber(), shard -> {
             Delta delta = BoundedCounter.in(shard, slot.key()).removed(store.replica(), amount);
             isTaken[0] = !delta.isEmpty();
             return delta;
         });
-        return isTaken[0] ? CompletableFuture.completedFuture(true) : taking.take(slot, amount, timeout);
+        return isTaken[0] ? CompletableFuture.completedFuture(true) : remoteTaker.take(slot, amount, timeout);
     }
 
     @Override
     public long reclaim() {
         long[] rights = {0};
-        store.write(slot.shard(), shard -> {
+        store.write(slot.shardNumber(), shard -> {
             BoundedCounter counter = BoundedCounter.in(shard, slot.key());
-            rights[0] = store.departed().stream().mapToLong(counter::rights).sum();
-            return counter.released(store.replica(), store.departed());
+            rights[0] = store.settledReplicaIds().stream()
+                    .mapToLong(counter::rights)
+                    .sum();
+            return counter.released(store.replica(), store.settledReplicaIds());
         });
         return rights[0];
     }
 
     @Override
     public long value() {
-        return now().value();
+        return currentCounter().value();
     }
 
     @Override
     public long rights() {
-        return now().rights(store.replica());
+        return currentCounter().rights(store.replica());
     }
 
-    private BoundedCounter now() {
-        return BoundedCounter.in(store.shard(slot.shard()), slot.key());
+    private BoundedCounter currentCounter() {
+        return BoundedCounter.in(store.shard(slot.shardNumber()), slot.key());
     }
 }

@@ -1,8 +1,8 @@
 package dev.muster.crdt;
 
-import dev.muster.crdt.keyspace.Slot;
-import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -17,16 +17,16 @@ import org.apache.pekko.stream.javadsl.Source;
  */
 interface SlotHandle<V> extends Replicated<V>, Deletable {
     /** Where the data is. */
-    Slot slot();
+    KeySlot slot();
 
     /** Where its shard is. */
-    Store store();
+    CrdtStore store();
 
     /** How it is watched. */
-    Watching watching();
+    HandleContext handleContext();
 
     /** The value as this node sees it. */
-    V view();
+    V currentValue();
 
     @Override
     default String key() {
@@ -40,22 +40,25 @@ interface SlotHandle<V> extends Replicated<V>, Deletable {
 
     @Override
     default CompletionStage<V> read(Level level, Duration timeout) {
-        return watching().replication().refresh(slot().shard(), level, timeout).thenApply(reached -> view());
+        return handleContext()
+                .replication()
+                .syncShard(slot().shardNumber(), level, timeout)
+                .thenApply(reached -> currentValue());
     }
 
     @Override
     default CompletionStage<V> read(SessionToken token, Duration timeout) {
-        return watching().replication().catchUp(token, timeout).thenApply(reached -> view());
+        return handleContext().replication().catchUp(token, timeout).thenApply(reached -> currentValue());
     }
 
     @Override
     default Subscription subscribe(Duration interval, Consumer<? super V> listener) {
-        return watching().watch(slot(), interval, this::view, listener);
+        return handleContext().subscribe(slot(), interval, this::currentValue, listener);
     }
 
     @Override
     default SessionToken token() {
-        return watching().replication().token(slot());
+        return handleContext().replication().createToken(slot());
     }
 
     @Override
@@ -64,13 +67,15 @@ interface SlotHandle<V> extends Replicated<V>, Deletable {
     }
 
     @Override
-    default Source<Change<V>, NotUsed> changes(SessionToken last, Duration timeout) {
-        return Source.lazyCompletionStageSource(
-                        () -> watching().replication().catchUp(last, timeout).thenApply(reached -> changesAfter(last)))
+    default Source<Change<V>, NotUsed> changes(SessionToken resumeToken, Duration timeout) {
+        return Source.lazyCompletionStageSource(() -> handleContext()
+                        .replication()
+                        .catchUp(resumeToken, timeout)
+                        .thenApply(reached -> changesAfter(resumeToken)))
                 .mapMaterializedValue(started -> NotUsed.getInstance());
     }
 
-    private Source<Change<V>, NotUsed> changesAfter(SessionToken last) {
-        return Source.fromGraph(new Changes<>(this, last));
+    private Source<Change<V>, NotUsed> changesAfter(SessionToken resumeToken) {
+        return Source.fromGraph(new ChangesStage<>(this, resumeToken));
     }
 }

@@ -5,13 +5,13 @@ public final class TooLarge extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
     private final int bytes;
-    private final int most;
+    private final int maxBytes;
 
     /** Says what it is, as in "an element of [tags]", how many bytes it has and how many it may have. */
-    public TooLarge(String what, int bytes, int most) {
-        super(what + " must have at most " + most + " bytes, had " + bytes);
+    public TooLarge(String description, int bytes, int maxBytes) {
+        super(description + " must have at most " + maxBytes + " bytes, had " + bytes);
         this.bytes = bytes;
-        this.most = most;
+        this.maxBytes = maxBytes;
     }
 
     /** How many it has. */
@@ -21,6 +21,6 @@ public final class TooLarge extends IllegalArgumentException {
 
     /** How many it may have. */
     public int most() {
-        return most;
+        return maxBytes;
     }
 }

@@ -10,9 +10,9 @@ public final class WrongType extends IllegalStateException {
     private final String key;
 
     /** Says which key it is, what was wanted and what is there. */
-    public WrongType(String key, String wanted, String found) {
-        super("key [" + key + "] must be a " + wanted + " to be used as one, is a " + found
-                + "; give the other type another key");
+    public WrongType(String key, String requestedType, String actualType) {
+        super("Key [" + key + "] was requested as a " + requestedType + " but holds a " + actualType
+                + "; use a different key for each type");
         this.key = key;
     }
 

@@ -8,7 +8,7 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.replication.Handles;
 import dev.muster.crdt.replication.SimulatedCluster;
-import dev.muster.crdt.replication.Taking;
+import dev.muster.crdt.replication.TakeResult;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.time.Duration;
@@ -45,10 +45,11 @@ class BoundedCounterTest {
         return isTaken[0];
     }
 
-    private Taking take(SimulatedCluster cluster, SimulatedCluster.Node node, long amount) {
-        node.replicator.take(cluster.network().nowNanos(), ++lastNumber, STOCK, amount, TIMEOUT);
+    private TakeResult take(SimulatedCluster cluster, SimulatedCluster.Node node, long amount) {
+        node.replicator.requestTake(cluster.network().nowNanos(), ++lastNumber, STOCK, amount, TIMEOUT);
         for (int step = 0; step < 6000; step++) {
-            List<Taking> ended = node.replicator.takings(cluster.network().nowNanos());
+            List<TakeResult> ended =
+                    node.replicator.drainTakeResults(cluster.network().nowNanos());
             if (!ended.isEmpty()) {
                 return ended.get(0);
             }
@@ -58,39 +59,41 @@ class BoundedCounterTest {
     }
 
     @Test
-    void a_node_without_rights_gets_them_from_those_that_have_until_nothing_is_left() {
+    void a_node_without_rights_obtains_them_from_others_until_the_counter_is_zero() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         add(cluster.node(0), 60);
         add(cluster.node(1), 40);
         cluster.runFor(SECOND);
 
         assertThat(takeHere(cluster.node(2), 1)).isFalse();
-        assertThat(take(cluster, cluster.node(2), 90).end()).isEqualTo(Taking.End.TAKEN);
+        assertThat(take(cluster, cluster.node(2), 90).status()).isEqualTo(TakeResult.Status.TAKEN);
         assertThat(take(cluster, cluster.node(2), 11))
-                .isEqualTo(new Taking(
-                        2, Taking.End.TOO_LITTLE_LEFT, at(cluster.node(2)).rights(3)));
-        assertThat(take(cluster, cluster.node(2), 10).end()).isEqualTo(Taking.End.TAKEN);
+                .isEqualTo(new TakeResult(
+                        2,
+                        TakeResult.Status.INSUFFICIENT_VALUE,
+                        at(cluster.node(2)).rights(3)));
+        assertThat(take(cluster, cluster.node(2), 10).status()).isEqualTo(TakeResult.Status.TAKEN);
         cluster.runFor(SECOND);
 
         assertThat(cluster.all()).allMatch(node -> at(node).value() == 0);
     }
 
     @Test
-    void whoever_cannot_reach_the_rights_is_told_so_in_time_and_takes_nothing() {
+    void a_take_times_out_and_subtracts_nothing_when_the_rights_are_unreachable() {
         SimulatedCluster cluster = new SimulatedCluster(2, CrdtSettings.lan(), 3);
         add(cluster.node(0), 10);
         cluster.runFor(SECOND);
         cluster.isolate(0);
 
         long before = cluster.network().nowNanos();
-        Taking taking = take(cluster, cluster.node(1), 5);
+        TakeResult result = take(cluster, cluster.node(1), 5);
 
-        assertThat(taking).isEqualTo(new Taking(1, Taking.End.RIGHTS_NOT_RECEIVED, 0));
+        assertThat(result).isEqualTo(new TakeResult(1, TakeResult.Status.RIGHTS_NOT_RECEIVED, 0));
         assertThat(cluster.network().nowNanos() - before).isBetween(TIMEOUT.toNanos(), TIMEOUT.toNanos() + SECOND);
     }
 
     @Test
-    void what_is_given_back_can_be_taken_again_also_when_no_more_can_be_added() {
+    void a_returned_amount_can_be_taken_again_even_at_the_addition_limit() {
         SimulatedCluster.Node node = new SimulatedCluster(5, CrdtSettings.lan(), 1).node(0);
         add(node, BoundedCounter.MOST);
         assertThat(takeHere(node, 7)).isTrue();
@@ -102,19 +105,19 @@ class BoundedCounterTest {
     }
 
     @Test
-    void a_node_that_has_just_joined_does_not_say_that_nothing_is_left() {
+    void a_newly_joined_node_does_not_report_an_insufficient_value() {
         SimulatedCluster cluster = new SimulatedCluster(3, CrdtSettings.lan(), 2);
         add(cluster.node(0), 10);
         cluster.runFor(5 * SECOND);
 
         SimulatedCluster.Node joined = cluster.start(2);
 
-        assertThat(take(cluster, joined, 4).end()).isEqualTo(Taking.End.TAKEN);
-        assertThat(take(cluster, joined, 7).end()).isEqualTo(Taking.End.TOO_LITTLE_LEFT);
+        assertThat(take(cluster, joined, 4).status()).isEqualTo(TakeResult.Status.TAKEN);
+        assertThat(take(cluster, joined, 7).status()).isEqualTo(TakeResult.Status.INSUFFICIENT_VALUE);
     }
 
     @Test
-    void what_a_dead_node_had_the_rights_to_is_for_nobody_until_it_is_reclaimed() {
+    void the_rights_of_a_crashed_node_are_unusable_until_reclaimed() {
         SimulatedCluster cluster = new SimulatedCluster(4, CrdtSettings.lan(), 3);
         SimulatedCluster.Node dead = cluster.node(2);
         add(dead, 100);
@@ -126,26 +129,27 @@ class BoundedCounterTest {
         cluster.runFor(10 * SECOND);
 
         assertThat(takeHere(dead, 70)).as("it was only cut off, and goes on").isTrue();
-        assertThat(take(cluster, cluster.node(1), 1)).isEqualTo(new Taking(1, Taking.End.RIGHTS_NOT_RECEIVED, 0));
+        assertThat(take(cluster, cluster.node(1), 1))
+                .isEqualTo(new TakeResult(1, TakeResult.Status.RIGHTS_NOT_RECEIVED, 0));
 
         assertThat(List.of(
                         handle(cluster.node(1)).reclaim(),
                         handle(cluster.node(1)).reclaim()))
                 .containsExactly(70L, 0L);
-        assertThat(take(cluster, cluster.node(1), 70).end()).isEqualTo(Taking.End.TAKEN);
+        assertThat(take(cluster, cluster.node(1), 70).status()).isEqualTo(TakeResult.Status.TAKEN);
         cluster.runFor(SECOND);
         assertThat(cluster.all()).allMatch(node -> at(node).value() == 0);
     }
 
     private static BoundedCounterHandle handle(SimulatedCluster.Node node) {
         return new SlotBoundedCounter(
-                node.store.slot(STOCK), node.store, Handles.watching(Runnable::run), (slot, amount, timeout) -> {
+                node.store.slot(STOCK), node.store, Handles.handleContext(Runnable::run), (slot, amount, timeout) -> {
                     throw new AssertionError("nobody is to be asked");
                 });
     }
 
     @Test
-    void no_schedule_takes_more_than_there_is_although_nodes_die_unheard_and_some_of_these_go_on_taking() {
+    void takes_never_exceed_the_value_when_nodes_crash_or_keep_taking_while_cut_off() {
         for (int seed = 0; seed < 25; seed++) {
             Sale sale = new Sale(seed);
             List<SimulatedCluster.Node> downed = new ArrayList<>();
@@ -168,7 +172,7 @@ class BoundedCounterTest {
 
     @Test
     @Tag("slow")
-    void nothing_is_lost_when_nodes_leave_in_order() {
+    void no_rights_are_lost_when_nodes_leave_gracefully() {
         for (int seed = 0; seed < 25; seed++) {
             Sale sale = new Sale(seed);
             sale.run(number -> {
@@ -177,7 +181,7 @@ class BoundedCounterTest {
                 sale.cluster.runFor(4 * SECOND);
                 leaver.close();
                 assertThat(takeHere(leaver, 1)).as("after it was closed").isFalse();
-                for (int step = 0; step < 600 && !leaver.replicator.hasHandedOver(); step++) {
+                for (int step = 0; step < 600 && !leaver.replicator.isFullyDrained(); step++) {
                     sale.cluster.runFor(100 * MILLI);
                 }
                 sale.cluster.crash(number);
@@ -187,7 +191,7 @@ class BoundedCounterTest {
             SimulatedCluster.Node last = sale.cluster.all().get(0);
             long left = at(last).value();
             assertThat(left).as("seed %d", seed).isEqualTo(sale.added - sale.taken);
-            assertThat(left == 0 || take(sale.cluster, last, left).end() == Taking.End.TAKEN)
+            assertThat(left == 0 || take(sale.cluster, last, left).status() == TakeResult.Status.TAKEN)
                     .as("all that is left can be taken, seed %d, %s", seed, at(last))
                     .isTrue();
         }
@@ -223,7 +227,7 @@ class BoundedCounterTest {
                         added += amount;
                     }
                     case 2, 3 -> takeHere(node, amount);
-                    case 4 -> taken += take(cluster, node, amount).end() == Taking.End.TAKEN ? amount : 0;
+                    case 4 -> taken += take(cluster, node, amount).status() == TakeResult.Status.TAKEN ? amount : 0;
                     case 5 -> {
                         int number = random.nextInt(3);
                         ending.accept(number);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class CrdtSettingsTest {
     @Test
-    void a_value_out_of_range_is_named_with_its_range() {
+    void an_out_of_range_value_is_rejected_with_its_name_and_range() {
         assertThatThrownBy(() -> CrdtSettings.lan().withBufferBytes(1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("bufferBytes must be 65536 to 1073741824, was 1");
@@ -18,7 +18,7 @@ class CrdtSettingsTest {
     }
 
     @Test
-    void intervals_are_ordered() {
+    void flush_retransmit_and_digest_intervals_must_be_in_ascending_order() {
         assertThatThrownBy(() -> CrdtSettings.lan().withFlushInterval(Duration.ofSeconds(1)))
                 .hasMessageContaining("retransmitAfter");
         assertThatThrownBy(() -> CrdtSettings.lan().withDigestInterval(Duration.ofMillis(1)))

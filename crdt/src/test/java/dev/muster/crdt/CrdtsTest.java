@@ -102,7 +102,7 @@ class CrdtsTest {
     }
 
     @Test
-    void what_users_attach_to_an_answer_may_block_as_may_the_whole_application() {
+    void requests_complete_while_user_callbacks_and_application_threads_block() {
         CountDownLatch end = new CountDownLatch(1);
         try {
             for (String dispatcher :
@@ -197,7 +197,7 @@ class CrdtsTest {
                 .failsWithin(TIMEOUT)
                 .withThrowableThat()
                 .withCauseInstanceOf(LevelNotReached.class)
-                .withMessageContaining("must be reached by 3 members");
+                .withMessageContaining("requires 3 members");
 
         ConcurrentLinkedQueue<Presence.Change> left = new ConcurrentLinkedQueue<>();
         Presence room = a.crdts.presence("room");
@@ -226,7 +226,7 @@ class CrdtsTest {
     }
 
     @Test
-    void a_wait_of_more_than_a_hundred_days_is_refused_at_the_call_and_changes_nothing() {
+    void a_timeout_over_100_days_is_rejected_immediately_and_changes_nothing() {
         Duration tooLong = Duration.ofMillis(Long.MAX_VALUE);
         Presence room = a.crdts.presence("room");
         BoundedCounterHandle stock = a.crdts.boundedCounters().get("stock");
@@ -249,14 +249,14 @@ class CrdtsTest {
 
     @Test
     @Tag("slow")
-    void a_node_whose_replicator_has_failed_does_not_live_on() {
+    void a_node_terminates_when_its_replicator_fails() {
         a.system.classicSystem().actorSelection("/system/muster-crdt").tell(Kill.getInstance(), ActorRef.noSender());
 
         assertThat(a.system.getWhenTerminated()).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void a_large_set_reaches_the_other_node_in_frames_that_fit_and_a_closed_node_takes_its_sessions_along() {
+    void a_large_set_replicates_within_the_frame_limit_and_closing_a_node_ends_its_sessions() {
         SetHandle<String> large = a.crdts.sets().get("large", Element.strings());
         for (int i = 0; i < 20; i++) {
             large.add(i + "x".repeat(60_000));

@@ -3,11 +3,11 @@ package dev.muster.crdt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.DeltaSplitter;
 import dev.muster.crdt.causal.HybridTime;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.causal.Steps;
-import dev.muster.crdt.keyspace.Deletion;
+import dev.muster.crdt.keyspace.ValueDeletion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ class DeletionTest {
     private static final byte[] LOSER = {2};
 
     @Test
-    void an_element_whose_removal_has_won_does_not_come_back() {
+    void a_partial_deletion_does_not_restore_an_element_whose_removal_won() {
         Key key = MAP.in("set", Key.Type.REMOVE_WINS_SET);
         RWSet empty = RWSet.in(Shard.EMPTY, key);
 
@@ -30,7 +30,7 @@ class DeletionTest {
     }
 
     @Test
-    void a_flag_whose_disabling_has_won_is_not_enabled() {
+    void a_partial_deletion_does_not_enable_a_flag_whose_disabling_won() {
         Key key = MAP.in("flag", Key.Type.DISABLE_WINS_FLAG);
         DWFlag empty = DWFlag.in(Shard.EMPTY, key);
 
@@ -39,7 +39,7 @@ class DeletionTest {
     }
 
     @Test
-    void a_register_does_not_show_the_earlier_value() {
+    void a_partial_deletion_does_not_expose_the_losing_value_of_a_register() {
         Key key = MAP.in("register", Key.Type.REGISTER);
         LWWRegister empty = LWWRegister.in(Shard.EMPTY, key);
 
@@ -54,12 +54,12 @@ class DeletionTest {
     private static List<Shard> stagesOfDeleting(Delta winner, Delta loser) {
         Key filling = MAP.in("filling", Key.Type.SET);
         Shard shard = Shard.EMPTY.join(winner).shard().join(loser).shard();
-        for (int number = 0; number < 2 * Steps.MOST_DOTS; number++) {
+        for (int number = 0; number < 2 * DeltaSplitter.MAX_DOTS_PER_STEP; number++) {
             byte[] element = ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
             shard = shard.join(AWSet.in(shard, filling).added(2, element)).shard();
         }
         List<Shard> stages = new ArrayList<>();
-        for (Function<Shard, Delta> step : Deletion.of(shard, MAP).steps(4)) {
+        for (Function<Shard, Delta> step : ValueDeletion.ofKey(shard, MAP).toSteps(4)) {
             shard = shard.join(step.apply(shard)).shard();
             stages.add(shard);
         }

@@ -34,7 +34,7 @@ class ProfilesTest {
     }
 
     @Test
-    void a_diff_comes_with_the_profiles_of_all_its_keys_by_one_look_up() {
+    void a_diff_is_delivered_with_the_profiles_of_all_its_keys_from_one_lookup() {
         List<Map<String, Integer>> told = new ArrayList<>();
 
         ages.beside((diff, profiles) -> told.add(profiles))
@@ -45,7 +45,7 @@ class ProfilesTest {
     }
 
     @Test
-    void the_fallback_stands_in_for_a_look_up_that_fails_or_takes_too_long() {
+    void the_fallback_is_used_when_a_lookup_fails_or_times_out() {
         answer = CompletableFuture.failedFuture(new IllegalStateException("on purpose"));
         assertThat(ages.of(List.of("ann"))).isEqualTo(Map.of("ann", -1));
 

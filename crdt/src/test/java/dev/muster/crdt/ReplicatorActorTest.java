@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.crdt.StoreValues.SlotSet;
+import dev.muster.crdt.StoreBackedValues.SlotSet;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.keyspace.Watching;
-import dev.muster.crdt.presence.Topics;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.crdt.replication.Handles;
 import dev.muster.crdt.replication.MemberRoles;
+import dev.muster.crdt.replication.ReplicationStats;
 import dev.muster.crdt.replication.ReplicatorActor;
-import dev.muster.crdt.replication.Tallies;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
@@ -44,24 +44,25 @@ class ReplicatorActorTest {
     private static final class Node {
         final ActorTestKit kit = ActorTestKit.create("closing", CONFIG);
         final CompletableFuture<Done> stopped = new CompletableFuture<>();
-        final Watching watching = Handles.watching(Runnable::run);
+        final HandleContext handleContext = Handles.handleContext(Runnable::run);
         final NodeId id;
-        final Store store;
-        final Topics topics;
+        final CrdtStore store;
+        final PresenceTopics topics;
         final ActorRef<ReplicatorActor.Command> actor;
 
         Node(long uid) {
             int port = kit.system().address().port().map(Integer.class::cast).get();
             id = new NodeId("127.0.0.1", port, uid);
-            store = new Store(uid, new HybridClock(60_000), System::currentTimeMillis);
-            topics = new Topics(id, store, watching, CrdtSettings.lan().hideAfter(), System::nanoTime);
+            store = new CrdtStore(uid, new HybridClock(60_000), System::currentTimeMillis);
+            topics = new PresenceTopics(
+                    id, store, handleContext, CrdtSettings.lan().hideAfter(), System::nanoTime);
             actor = kit.system()
                     .systemActorOf(
                             ReplicatorActor.create(
                                     id,
                                     store,
-                                    new ReplicatorActor.Surroundings(topics, new MemberRoles(Map::of), null),
-                                    new Tallies(),
+                                    new ReplicatorActor.Dependencies(topics, new MemberRoles(Map::of), null),
+                                    new ReplicationStats(),
                                     CrdtSettings.lan(),
                                     stopped),
                             ReplicatorActor.NAME,
@@ -69,11 +70,11 @@ class ReplicatorActorTest {
         }
 
         void sees(NodeId other) {
-            actor.tell(new ReplicatorActor.Changed(new MembershipEvent.Up(other)));
+            actor.tell(new ReplicatorActor.MembershipChanged(new MembershipEvent.Up(other)));
         }
 
         SlotSet<String> set() {
-            return new SlotSet<>(store.slot(new Key("set", Key.Type.SET)), Element.strings(), store, watching);
+            return new SlotSet<>(store.slot(new Key("set", Key.Type.SET)), Element.strings(), store, handleContext);
         }
 
         CompletableFuture<Done> closes() {
@@ -83,7 +84,7 @@ class ReplicatorActorTest {
     }
 
     @Test
-    void a_node_that_has_closed_left_nothing_unsaid() {
+    void closing_a_node_sends_all_its_pending_writes() {
         Node leaver = new Node(1);
         Node stayer = new Node(2);
         try {
@@ -107,7 +108,7 @@ class ReplicatorActorTest {
     }
 
     @Test
-    void what_was_taken_for_somebody_who_has_given_up_meanwhile_is_given_back() {
+    void a_take_is_undone_if_the_caller_has_already_abandoned_it() {
         Node node = new Node(1);
         Key stock = new Key("stock", Key.Type.BOUNDED_COUNTER);
         CompletableFuture<Boolean> taken = new CompletableFuture<>();
@@ -138,7 +139,7 @@ class ReplicatorActorTest {
     }
 
     @Test
-    void what_is_given_back_while_a_node_closes_reaches_the_others() {
+    void a_take_undone_while_a_node_closes_is_replicated() {
         Node leaver = new Node(1);
         Node stayer = new Node(2);
         Key stock = new Key("stock", Key.Type.BOUNDED_COUNTER);
@@ -154,7 +155,7 @@ class ReplicatorActorTest {
             }
 
             leaver.actor.tell(ReplicatorActor.Close.INSTANCE);
-            leaver.actor.tell(new ReplicatorActor.GiveBack(stock, 5));
+            leaver.actor.tell(new ReplicatorActor.UndoTake(stock, 5));
 
             assertThat(leaver.stopped).succeedsWithin(LIMIT);
             assertThat(BoundedCounter.in(stayer.store.shard(stock.shard()), stock)
@@ -167,7 +168,7 @@ class ReplicatorActorTest {
     }
 
     @Test
-    void whoever_waits_for_its_end_hears_of_it_also_when_it_fails() {
+    void the_stopped_future_completes_even_if_the_actor_fails() {
         Node node = new Node(1);
         try {
             Duration tooLong = Duration.ofSeconds(Long.MAX_VALUE);
@@ -181,7 +182,7 @@ class ReplicatorActorTest {
 
     @Test
     @Tag("slow")
-    void a_node_closes_although_a_neighbour_never_answers() {
+    void a_node_closes_even_if_a_neighbor_never_responds() {
         Node leaver = new Node(1);
         try {
             leaver.sees(new NodeId("127.0.0.1", 1, 7));

@@ -21,7 +21,7 @@ class SessionTokenTest {
     }
 
     @Test
-    void the_text_of_a_token_is_the_token_and_fits_a_cookie() {
+    void a_token_round_trips_through_text_that_fits_in_a_cookie() {
         SessionToken token = token(255, 5, 1_000_000);
 
         assertThat(SessionToken.parse(token.toString())).isEqualTo(token);
@@ -30,7 +30,7 @@ class SessionTokenTest {
     }
 
     @Test
-    void a_joined_token_covers_what_both_cover() {
+    void a_combined_token_covers_what_either_token_covers() {
         SessionToken early = token(1, 3, 5);
         SessionToken late = token(1, 2, 9);
         SessionToken other = token(2, 1, 1);
@@ -45,7 +45,7 @@ class SessionTokenTest {
     }
 
     @Test
-    void a_token_that_would_not_fit_a_cookie_is_an_error_and_holds_a_hundred_keys_before() {
+    void a_token_holds_100_keys_and_is_rejected_once_it_would_not_fit_in_a_cookie() {
         SessionToken joined = SessionToken.NONE;
         for (int shard = 0; shard < 100; shard++) {
             joined = joined.and(token(shard, 5, 10_000));
@@ -63,7 +63,7 @@ class SessionTokenTest {
     }
 
     @Test
-    void text_that_is_no_token_is_refused_with_the_reason_and_nothing_else_happens() {
+    void parsing_invalid_text_fails_only_with_a_descriptive_error() {
         byte[] bytes = Base64.getUrlDecoder().decode(token(3, 3, 200).toString());
         int refused = 0;
         for (int seed = 0; seed < 5000; seed++) {

@@ -3,19 +3,19 @@ package dev.muster.crdt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.crdt.StoreValues.SlotCounter;
-import dev.muster.crdt.StoreValues.SlotMultiRegister;
-import dev.muster.crdt.StoreValues.SlotRegister;
-import dev.muster.crdt.StoreValues.SlotSet;
+import dev.muster.crdt.StoreBackedValues.SlotCounter;
+import dev.muster.crdt.StoreBackedValues.SlotMultiRegister;
+import dev.muster.crdt.StoreBackedValues.SlotRegister;
+import dev.muster.crdt.StoreBackedValues.SlotSet;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.HybridTime;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.CounterSlot;
-import dev.muster.crdt.keyspace.Slot;
-import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.crdt.replication.Handles;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -34,28 +34,29 @@ class StoreTest {
     private static final long NOW = 1_700_000_000_000L;
     private static final Key SET = new Key("set", Key.Type.SET);
 
-    private final Store store = new Store(1, new HybridClock(60_000), () -> NOW);
-    private final Watching watching = Handles.watching(Runnable::run);
+    private final CrdtStore store = new CrdtStore(1, new HybridClock(60_000), () -> NOW);
+    private final HandleContext handleContext = Handles.handleContext(Runnable::run);
 
     @Test
-    void a_key_that_is_empty_too_large_or_no_text_is_an_error_at_the_call() {
+    void an_empty_oversized_or_malformed_key_is_rejected() {
         for (String key : List.of("", "\uD800")) {
-            assertThatThrownBy(() -> Store.requireKey(key)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> CrdtStore.requireValidKey(key)).isInstanceOf(IllegalArgumentException.class);
         }
-        assertThatThrownBy(() -> Store.requireKey("x".repeat(1025)))
+        assertThatThrownBy(() -> CrdtStore.requireValidKey("x".repeat(1025)))
                 .isInstanceOf(TooLarge.class)
                 .hasMessage("key [" + "x".repeat(32) + "...] must have at most 1024 bytes, had 1025");
-        assertThat(Store.requireKey("x".repeat(1024))).hasSize(1024);
+        assertThat(CrdtStore.requireValidKey("x".repeat(1024))).hasSize(1024);
     }
 
     @Test
-    void an_element_that_is_too_large_is_an_error_that_names_the_key_and_the_bound_and_changes_nothing() {
+    void an_oversized_element_is_rejected_with_the_key_and_limit_and_changes_nothing() {
         Key registerKey = new Key("register", Key.Type.REGISTER);
         Key multiKey = new Key("multi", Key.Type.MULTI_REGISTER);
-        SlotSet<String> set = new SlotSet<>(store.slot(SET), Element.strings(), store, watching);
-        SlotRegister<String> register = new SlotRegister<>(store.slot(registerKey), Element.strings(), store, watching);
+        SlotSet<String> set = new SlotSet<>(store.slot(SET), Element.strings(), store, handleContext);
+        SlotRegister<String> register =
+                new SlotRegister<>(store.slot(registerKey), Element.strings(), store, handleContext);
         SlotMultiRegister<String> multi =
-                new SlotMultiRegister<>(store.slot(multiKey), Element.strings(), store, watching);
+                new SlotMultiRegister<>(store.slot(multiKey), Element.strings(), store, handleContext);
         Map<String, Consumer<String>> writes = Map.of("set", set::add, "register", register::set, "multi", multi::set);
 
         writes.forEach((key, write) -> assertThatThrownBy(() -> write.accept("x".repeat(65_537)))
@@ -75,8 +76,8 @@ class StoreTest {
     }
 
     @Test
-    void another_type_for_a_key_with_data_is_an_error_at_the_call_unless_another_node_was_as_fast() {
-        CounterSlot counter = store.counter(Handles.counter("set"));
+    void a_second_type_for_a_key_is_rejected_unless_another_node_wrote_it_concurrently() {
+        CounterSlot counter = store.counterSlot(Handles.counter("set"));
         Key flag = new Key("set", Key.Type.FLAG);
         assertThat(store.slot(flag).key()).as("nothing was written").isEqualTo(flag);
         counter.add(3);
@@ -85,7 +86,7 @@ class StoreTest {
             assertThatThrownBy(() -> store.slot(SET))
                     .isInstanceOfSatisfying(
                             WrongType.class, error -> assertThat(error.key()).isEqualTo("set"))
-                    .hasMessageContaining("must be a SET to be used as one, is a COUNTER");
+                    .hasMessageContaining("was requested as a SET but holds a COUNTER");
         }
         requireThatNothingWasWritten();
 
@@ -93,14 +94,14 @@ class StoreTest {
 
         assertThat(AWSet.in(store.shard(SET.shard()), SET).size()).isEqualTo(1);
         assertThat(store.slot(SET).key()).isEqualTo(SET);
-        assertThat(store.counter(Handles.counter("set")).value()).isEqualTo(3);
+        assertThat(store.counterSlot(Handles.counter("set")).value()).isEqualTo(3);
     }
 
     @Test
     void a_key_can_have_another_type_once_its_value_was_deleted() {
-        CounterSlot counter = store.counter(Handles.counter("set"));
+        CounterSlot counter = store.counterSlot(Handles.counter("set"));
         counter.add(3);
-        store.flush(shard -> {});
+        store.drainDirtyShards(shard -> {});
         assertThatThrownBy(() -> store.slot(new Key("set", Key.Type.FLAG))).isInstanceOf(WrongType.class);
 
         store.delete(counter.key());
@@ -109,29 +110,29 @@ class StoreTest {
     }
 
     @Test
-    void what_nobody_holds_or_watches_is_forgotten_and_what_was_counted_is_not() {
+    void unreferenced_slots_are_garbage_collected_without_losing_counter_additions() {
         List<Long> seen = new ArrayList<>();
-        new SlotCounter(store.counter(Handles.counter("watched")), store, watching).subscribe(seen::add);
-        WeakReference<CounterSlot> counted = new WeakReference<>(store.counter(Handles.counter("counted")));
-        store.counter(Handles.counter("counted")).add(5);
-        store.flush(shard -> {});
+        new SlotCounter(store.counterSlot(Handles.counter("watched")), store, handleContext).subscribe(seen::add);
+        WeakReference<CounterSlot> counted = new WeakReference<>(store.counterSlot(Handles.counter("counted")));
+        store.counterSlot(Handles.counter("counted")).add(5);
+        store.drainDirtyShards(shard -> {});
 
         long deadline = System.nanoTime() + Duration.ofMinutes(2).toNanos();
         while (counted.get() != null) {
             assertThat(System.nanoTime() - deadline).isNegative();
             System.gc();
         }
-        store.counter(Handles.counter("watched")).add(1);
-        store.counter(Handles.counter("counted")).add(1);
-        store.flush(shard -> {});
+        store.counterSlot(Handles.counter("watched")).add(1);
+        store.counterSlot(Handles.counter("counted")).add(1);
+        store.drainDirtyShards(shard -> {});
 
         assertThat(seen).containsExactly(0L, 1L);
-        assertThat(store.counter(Handles.counter("counted")).value()).isEqualTo(6);
+        assertThat(store.counterSlot(Handles.counter("counted")).value()).isEqualTo(6);
     }
 
     @Test
-    void writes_of_many_threads_are_all_there_and_flushed_as_deltas() throws Exception {
-        CounterSlot counter = store.counter(Handles.counter("c"));
+    void concurrent_writes_are_all_applied_and_flushed_as_deltas() throws Exception {
+        CounterSlot counter = store.counterSlot(Handles.counter("c"));
         List<Callable<Void>> writers = new ArrayList<>();
         for (int thread = 0; thread < 4; thread++) {
             writers.add(() -> {
@@ -145,18 +146,19 @@ class StoreTest {
         ExecutorService threads = Executors.newFixedThreadPool(4);
         for (Future<Void> writer : threads.invokeAll(writers)) {
             writer.get();
-            store.flush(shard -> {});
+            store.drainDirtyShards(shard -> {});
         }
         threads.shutdown();
-        store.flush(shard -> {});
+        store.drainDirtyShards(shard -> {});
 
         assertThat(counter.value()).isEqualTo(40_000);
-        assertThat(PNCounter.in(store.shard(counter.shard()), counter.key()).value())
+        assertThat(PNCounter.in(store.shard(counter.shardNumber()), counter.key())
+                        .value())
                 .isEqualTo(40_000);
     }
 
     @Test
-    void who_adds_while_another_queues_the_counter_does_not_take_it_for_queued() {
+    void a_counter_is_not_marked_dirty_before_it_is_enqueued() {
         CounterSlot[] counter = new CounterSlot[1];
         List<Long> queued = new ArrayList<>();
         counter[0] = new CounterSlot(Handles.counter("c"), new HashSet<>(), 1, slot -> {
@@ -172,24 +174,24 @@ class StoreTest {
     }
 
     @Test
-    void a_register_written_after_it_was_read_wins_even_over_a_clock_far_ahead() {
+    void a_register_write_wins_over_the_value_it_read_even_if_that_clock_was_far_ahead() {
         Key key = new Key("r", Key.Type.REGISTER);
         HybridTime wild = HybridTime.ofMillis(NOW + 3_600_000);
         store.join(key.shard(), LWWRegister.in(Shard.EMPTY, key).written(wild, 99, new byte[] {1}));
-        SlotRegister<byte[]> register = new SlotRegister<>(store.slot(key), Element.bytes(), store, watching);
+        SlotRegister<byte[]> register = new SlotRegister<>(store.slot(key), Element.bytes(), store, handleContext);
 
         register.set(new byte[] {2});
 
         assertThat(LWWRegister.in(store.shard(key.shard()), key).time()).isEqualTo(wild.next());
         assertThat(register.value()).contains(new byte[] {2});
-        assertThat(store.timeOver(HybridTime.ZERO).millis())
+        assertThat(store.nextTimestampAfter(HybridTime.ZERO).millis())
                 .as("our clock stayed")
                 .isEqualTo(NOW);
     }
 
     @Test
     void a_subscriber_gets_the_value_now_then_changes_and_nothing_after_it_is_closed() {
-        SlotCounter counter = new SlotCounter(store.counter(Handles.counter("c")), store, watching);
+        SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, handleContext);
         List<Long> seen = new ArrayList<>();
         counter.add(5);
 
@@ -205,7 +207,8 @@ class StoreTest {
     @Test
     void a_slow_subscriber_gets_the_newest_value_only() {
         List<Runnable> queue = new ArrayList<>();
-        SlotCounter counter = new SlotCounter(store.counter(Handles.counter("c")), store, Handles.watching(queue::add));
+        SlotCounter counter =
+                new SlotCounter(store.counterSlot(Handles.counter("c")), store, Handles.handleContext(queue::add));
         List<Long> seen = new ArrayList<>();
 
         var subscription = counter.subscribe(seen::add);
@@ -223,7 +226,7 @@ class StoreTest {
 
     @Test
     void a_subscriber_that_throws_stays_subscribed() {
-        SlotCounter counter = new SlotCounter(store.counter(Handles.counter("c")), store, watching);
+        SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, handleContext);
         List<Long> seen = new ArrayList<>();
 
         var subscription = counter.subscribe(value -> {
@@ -239,8 +242,8 @@ class StoreTest {
     @Test
     void a_value_a_subscriber_failed_on_does_not_count_as_delivered() {
         List<Runnable> signals = new ArrayList<>();
-        Watching manual = Handles.watching(signals::add);
-        SlotCounter counter = new SlotCounter(store.counter(Handles.counter("c")), store, manual);
+        HandleContext manual = Handles.handleContext(signals::add);
+        SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, manual);
         List<Long> seen = new ArrayList<>();
         var subscription = counter.subscribe(value -> {
             seen.add(value);
@@ -261,7 +264,7 @@ class StoreTest {
 
     @Test
     void an_error_in_a_subscriber_does_not_end_its_subscription() {
-        SlotCounter counter = new SlotCounter(store.counter(Handles.counter("c")), store, watching);
+        SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, handleContext);
         List<Long> seen = new ArrayList<>();
         var subscription = counter.subscribe(value -> {
             seen.add(value);
@@ -278,13 +281,13 @@ class StoreTest {
     }
 
     @Test
-    void a_token_of_a_map_covers_what_was_counted_in_it_right_before_and_takes_no_two_states_for_one() {
-        Slot map = store.slot(new Key("map", Key.Type.MAP));
-        store.counter(map.key().in("clicks", Key.Type.COUNTER)).add(1);
+    void a_map_token_covers_unflushed_counter_additions_and_has_no_content_hash() {
+        KeySlot map = store.slot(new Key("map", Key.Type.MAP));
+        store.counterSlot(map.key().in("clicks", Key.Type.COUNTER)).add(1);
 
-        SessionToken token = store.token(map);
+        SessionToken token = store.createToken(map);
 
-        assertThat(token.seen()).containsEntry(map.shard(), CausalContext.of(1, 1, 1));
+        assertThat(token.seen()).containsEntry(map.shardNumber(), CausalContext.of(1, 1, 1));
         assertThat(token.content()).isZero();
     }
 }

@@ -42,21 +42,23 @@ class KubernetesTest {
                 "minReadySeconds: 10  | replicas: 3          | Duplicate",
                 "apiVersion: apps/v1  | apiVersion: apps/v2  | apps/v2"
             })
-    void what_the_api_would_refuse_fails_the_build(String right, String wrong, String complaint) throws IOException {
+    void a_manifest_that_the_kubernetes_api_would_reject_fails_the_build(String right, String wrong, String complaint)
+            throws IOException {
         String text = Files.readString(Manifests.FOLDER.resolve("statefulset.yaml"));
 
         assertThatThrownBy(() -> Manifests.parse(text.replace(right, wrong))).hasMessageContaining(complaint);
     }
 
     @Test
-    void a_variable_that_no_node_reads_fails_the_build() {
+    void an_unknown_muster_variable_fails_the_build() {
         environment.put("MUSTER_TLS_KEYSTORE", "/etc/muster/tls/node.p12");
 
-        assertThatThrownBy(() -> Variables.read(environment)).hasMessageContaining("MUSTER_TLS_KEYSTORE sets nothing");
+        assertThatThrownBy(() -> Variables.read(environment))
+                .hasMessageContaining("MUSTER_TLS_KEYSTORE matches no setting");
     }
 
     @Test
-    void everything_selects_the_pods() {
+    void all_selectors_match_the_pod_labels() {
         Map<String, String> labels = set.getTemplate().getMetadata().getLabels();
 
         assertThat(set.getSelector().getMatchLabels()).isEqualTo(labels);
@@ -70,7 +72,7 @@ class KubernetesTest {
     }
 
     @Test
-    void nodes_find_each_other_by_their_addresses_before_they_are_ready() {
+    void nodes_discover_each_other_by_address_before_they_are_ready() {
         Service headless = service(settings.network().discovery().dnsName());
 
         assertThat(set.getServiceName()).isEqualTo(headless.getMetadata().getName());
@@ -82,7 +84,7 @@ class KubernetesTest {
     }
 
     @Test
-    void more_than_half_of_the_nodes_form_the_cluster_and_stay_through_a_drain() {
+    void a_majority_of_nodes_forms_the_cluster_and_survives_a_drain() {
         int half = set.getReplicas() / 2;
         int staying = set.getReplicas() - budget().getSpec().getMaxUnavailable().getIntVal();
 
@@ -90,14 +92,14 @@ class KubernetesTest {
     }
 
     @Test
-    void a_node_has_its_ninety_seconds_after_the_pause() {
+    void the_grace_period_leaves_ninety_seconds_after_the_pre_stop_delay() {
         long pause = container.getLifecycle().getPreStop().getSleep().getSeconds();
 
         assertThat(manifests.pod().getTerminationGracePeriodSeconds() - pause).isGreaterThanOrEqualTo(90);
     }
 
     @Test
-    void probes_and_clients_ask_where_the_node_answers() {
+    void probes_and_clients_use_the_ports_and_paths_that_the_node_serves() {
         List<Probe> probes = probes(container);
 
         assertThat(probes)
@@ -112,7 +114,7 @@ class KubernetesTest {
     }
 
     @Test
-    void keys_and_token_are_files_that_follow_their_secrets() {
+    void keys_and_token_are_mounted_as_files_that_update_with_their_secrets() {
         assertThat(List.of(
                         settings.network().tls().keyStore(),
                         settings.network().tls().trustStore(),
@@ -129,7 +131,7 @@ class KubernetesTest {
     }
 
     @Test
-    void the_variables_of_a_service_called_muster_are_turned_off_and_would_change_nothing() {
+    void service_link_variables_are_disabled_and_would_be_harmless() {
         environment.putAll(Map.of(
                 "MUSTER_SERVICE_HOST", "10.96.0.7",
                 "MUSTER_PORT_7355_TCP_PORT", "7355",
@@ -141,7 +143,7 @@ class KubernetesTest {
     }
 
     @Test
-    void a_spring_boot_service_is_probed_at_its_management_port_and_its_node_has_no_server() throws IOException {
+    void a_spring_boot_service_is_probed_at_its_management_port_without_a_node_web_server() throws IOException {
         Manifests boot = patched("spring-boot");
         Map<String, String> variables = boot.environment("10.1.2.3", "secret");
 
@@ -159,7 +161,7 @@ class KubernetesTest {
     }
 
     @Test
-    void a_node_waits_for_the_others_longer_than_the_kubelet_delays_their_restart() {
+    void the_join_timeout_exceeds_the_kubelet_restart_backoff() {
         Duration longestCrashLoopBackOff = Duration.ofMinutes(5);
 
         assertThat(settings.network().joinTimeout()).isGreaterThan(longestCrashLoopBackOff.plusMinutes(1));
@@ -174,7 +176,7 @@ class KubernetesTest {
     }
 
     @Test
-    void ctl_finds_the_pages_and_the_token_in_the_pod_of_a_spring_boot_service() throws IOException {
+    void ctl_finds_the_url_and_the_token_in_the_pod_of_a_spring_boot_service() throws IOException {
         Map<String, String> variables = patched("spring-boot").environment("10.1.2.3", "secret");
 
         assertThat(variables)
@@ -183,7 +185,7 @@ class KubernetesTest {
     }
 
     @Test
-    void an_istio_sidecar_outlives_the_node_and_leaves_its_port_alone() throws IOException {
+    void an_istio_sidecar_outlives_the_node_and_does_not_intercept_its_port() throws IOException {
         Manifests istio = patched("istio");
         String port = String.valueOf(Variables.read(istio.environment("10.1.2.3", "secret"))
                 .network()

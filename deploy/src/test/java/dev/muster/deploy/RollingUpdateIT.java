@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import dev.muster.cassandra.BuildServer;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.deploy.Pods.Pod;
 import io.fabric8.kubernetes.api.model.HTTPGetAction;
 import java.io.IOException;
@@ -49,9 +49,10 @@ class RollingUpdateIT {
     RollingUpdateIT() throws IOException {}
 
     @Test
-    void all_pods_are_replaced_by_others_at_new_addresses_and_no_request_fails(@TempDir Path folder) throws Exception {
-        CassandraServer.obstacle().ifPresent(reason -> abort(reason));
-        try (Pods pods = new Pods(manifests, folder, BuildServer.find().address())) {
+    void replacing_all_pods_at_new_addresses_fails_no_request(@TempDir Path folder) throws Exception {
+        CassandraServer.findJavaIncompatibility().ifPresent(reason -> abort(reason));
+        try (Pods pods =
+                new Pods(manifests, folder, SharedCassandraServer.findOrStart().address())) {
             webPort = pods.port(readiness.getPort());
             makeSecrets(pods);
             List<Pod> former = new ArrayList<>();

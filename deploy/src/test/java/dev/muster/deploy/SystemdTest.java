@@ -20,7 +20,7 @@ class SystemdTest {
     private Path folder;
 
     @Test
-    void systemd_has_nothing_to_say_of_the_unit_but_of_a_wrong_key() throws Exception {
+    void systemd_accepts_the_unit_and_reports_an_invalid_key() throws Exception {
         assumeTrue(Files.isExecutable(ANALYZE), "there is no " + ANALYZE);
         String unit = Files.readString(Path.of("systemd", "shop.service"))
                 .replace("/usr/bin/java", System.getProperty("java.home") + "/bin/java");
@@ -30,7 +30,7 @@ class SystemdTest {
     }
 
     @Test
-    void a_node_takes_the_variables_and_is_among_its_seeds() throws Exception {
+    void a_node_accepts_the_variables_and_is_one_of_its_own_seeds() throws Exception {
         Map<String, String> environment = Files.readAllLines(Path.of("systemd", "shop.env")).stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(line -> line.replace("\"", "").split("=", 2))

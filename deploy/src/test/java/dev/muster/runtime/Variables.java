@@ -3,9 +3,9 @@ package dev.muster.runtime;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.CassandraSettings;
+import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.SettingsReader;
-import dev.muster.runtime.config.WithoutEffect;
-import dev.muster.runtime.startup.Launch;
+import dev.muster.runtime.startup.StartupPlan;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -25,14 +25,14 @@ public final class Variables {
                 .filter(option -> option.startsWith("-D"))
                 .map(option -> option.substring(2).split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
-        Config merged = SettingsReader.ofClassPath()
+        Config merged = SettingsReader.fromClassPath()
                 .merge(
                         ConfigFactory.parseMap(Map.of("muster.cluster-name", "shop")),
-                        Launch.withServerList(ConfigFactory.parseMap(properties)),
+                        StartupPlan.splitContactPoints(ConfigFactory.parseMap(properties)),
                         environment);
         NodeSettings settings = SettingsReader.read(merged, null);
         CassandraSettings.from(merged);
-        WithoutEffect.in(settings).forEach(sentence -> {
+        ConfigWarnings.forSettings(settings).forEach(sentence -> {
             throw new IllegalArgumentException(sentence);
         });
         return settings;

@@ -1,7 +1,7 @@
 package dev.muster.membership;
 
+import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
-import dev.muster.membership.formation.FormationStart;
 import dev.muster.membership.formation.FormationStatus;
 import java.util.List;
 import java.util.SortedSet;
@@ -12,7 +12,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Brings a node into its cluster: joins the one that its contact points know, or forms it together with them. See
- * {@link dev.muster.membership.formation.Formation} for the rules. Thread safe.
+ * {@link dev.muster.membership.formation.FormationProtocol} for the rules. Thread safe.
  */
 public final class ClusterFormation {
     private final FormationStatus status;
@@ -32,7 +32,7 @@ public final class ClusterFormation {
     public static ClusterFormation start(
             ActorSystem<?> system, FormationSettings settings, Function<List<NodeId>, CompletionStage<?>> admission) {
         return new ClusterFormation(
-                FormationStart.start((ExtendedActorSystem) system.classicSystem(), settings, admission, null));
+                FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), settings, admission, null));
     }
 
     /**
@@ -45,17 +45,17 @@ public final class ClusterFormation {
             Function<List<NodeId>, CompletionStage<?>> admission,
             Witness witness) {
         return new ClusterFormation(
-                FormationStart.start((ExtendedActorSystem) system.classicSystem(), settings, admission, witness));
+                FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), settings, admission, witness));
     }
 
     /** What this node waits for or warns of, for people; empty when all is well. */
     public String waiting() {
-        return status.waiting();
+        return status.statusText();
     }
 
     /** What is wrong with the source of contact points, for people; empty when nothing. */
     public String complaint() {
-        return status.complaint();
+        return status.discoveryProblem();
     }
 
     /** The contact points as last answered; empty before the first answer. */

@@ -32,8 +32,8 @@ public record ClusterRecord(long revision, long clusterId, SortedSet<NodeId> vot
             throw new IllegalArgumentException("revision must be at least -1, was " + revision);
         }
         if (voters.size() > MOST_VOTERS || out.size() > MOST_OUT) {
-            throw new IllegalArgumentException(
-                    "voters must be at most 1000 and out 500, were " + voters.size() + " and " + out.size());
+            throw new IllegalArgumentException("voters must have at most 1000 entries and out at most 500, had "
+                    + voters.size() + " and " + out.size());
         }
         voters = Collections.unmodifiableSortedSet(new TreeSet<>(voters));
         out = List.copyOf(out);
@@ -46,7 +46,7 @@ public record ClusterRecord(long revision, long clusterId, SortedSet<NodeId> vot
 
     /** What is written in place of this; of too many who are out the oldest are forgotten. */
     public ClusterRecord next(long nextClusterId, SortedSet<NodeId> nextVoters, List<NodeId> nextOut) {
-        List<NodeId> kept = nextOut.subList(Math.max(0, nextOut.size() - MOST_OUT), nextOut.size());
-        return new ClusterRecord(revision + 1, nextClusterId, nextVoters, kept);
+        List<NodeId> retained = nextOut.subList(Math.max(0, nextOut.size() - MOST_OUT), nextOut.size());
+        return new ClusterRecord(revision + 1, nextClusterId, nextVoters, retained);
     }
 }

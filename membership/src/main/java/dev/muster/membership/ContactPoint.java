@@ -9,7 +9,7 @@ package dev.muster.membership;
 public record ContactPoint(String host, int port) implements Comparable<ContactPoint> {
     /** Checks both as {@link NodeId} does. */
     public ContactPoint {
-        NodeId.requireAddress(host, port);
+        NodeId.requireValidAddress(host, port);
     }
 
     /** The address as a node of {@link NodeId#ANY_RUN}, for messages to whoever listens there. */

@@ -90,7 +90,7 @@ public final class Membership implements AutoCloseable {
      * says so of a node that still runs takes its entities from under it. Does nothing where Muster does not decide who is downed.
      */
     public void ended(NodeId node) {
-        downing.ended(node);
+        downing.reportProcessExit(node);
     }
 
     /** Whom this node has downed and why: its last hundred decisions, the oldest first. Empty where Muster does not down. */
@@ -103,7 +103,7 @@ public final class Membership implements AutoCloseable {
      * listeners to decisions, and nothing else.
      */
     public Subscription onDecision(Consumer<Decision> listener) {
-        return downing.listen(listener);
+        return downing.addDecisionListener(listener);
     }
 
     /** Ends all subscriptions; the cluster membership itself is not touched. */

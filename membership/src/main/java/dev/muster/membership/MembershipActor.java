@@ -2,8 +2,8 @@ package dev.muster.membership;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
-import dev.muster.membership.swim.Output;
 import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.swim.SwimOutput;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -48,12 +48,12 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         INSTANCE
     }
 
-    private record Changed(ClusterDomainEvent event) implements Command {}
+    private record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
-    private record Watched(Output output) implements Command {}
+    private record SwimOutputReceived(SwimOutput output) implements Command {}
 
     private final MembershipView view;
-    private final Doubts doubts = new Doubts();
+    private final SuspicionTracker suspicionTracker = new SuspicionTracker();
     private final Set<Subscribe> subscribers = new LinkedHashSet<>();
     private final Subscription swim;
     private boolean isShuttingDown;
@@ -62,7 +62,7 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         super(context);
         this.view = view;
         ActorRef<Command> self = context.getSelf();
-        this.swim = swim.listen(output -> self.tell(new Watched(output)));
+        this.swim = swim.addListener(output -> self.tell(new SwimOutputReceived(output)));
     }
 
     /** An actor that keeps {@code view} current, and passes on what {@code swim} sees. */
@@ -71,7 +71,8 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
             Cluster.get(context.getSystem())
                     .subscriptions()
                     .tell(org.apache.pekko.cluster.typed.Subscribe.create(
-                            context.messageAdapter(ClusterDomainEvent.class, Changed::new), ClusterDomainEvent.class));
+                            context.messageAdapter(ClusterDomainEvent.class, ClusterEventReceived::new),
+                            ClusterDomainEvent.class));
             return new MembershipActor(context, view, swim);
         });
     }
@@ -79,104 +80,109 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Changed.class, changed -> follow(changed.event()))
-                .onMessage(Watched.class, watched -> doubt(watched.output()))
-                .onMessage(Subscribe.class, this::replayTo)
-                .onMessage(Unsubscribe.class, command -> drop(command.subscribe()))
+                .onMessage(
+                        ClusterEventReceived.class,
+                        clusterEventReceived -> onClusterEvent(clusterEventReceived.event()))
+                .onMessage(SwimOutputReceived.class, received -> onSwimOutput(received.output()))
+                .onMessage(Subscribe.class, this::onSubscribe)
+                .onMessage(Unsubscribe.class, command -> onUnsubscribe(command.subscribe()))
                 .onMessage(Stop.class, stop -> Behaviors.stopped())
-                .onSignal(PostStop.class, stopped -> endWatch())
+                .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
 
-    private Behavior<Command> follow(ClusterDomainEvent event) {
+    private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         if (event instanceof ClusterShuttingDown$) {
             isShuttingDown = true;
         } else if (event instanceof MemberRemoved removed) {
-            forget(removed);
+            onMemberRemoved(removed);
         } else if (event instanceof MemberEvent change) {
-            NodeId node = MembershipView.nodeOf(change.member().uniqueAddress());
-            learn(MembershipView.memberOf(change.member(), view.isReachable(node)));
+            NodeId node = MembershipView.toNodeId(change.member().uniqueAddress());
+            updateMember(MembershipView.toMember(change.member(), view.isReachable(node)));
         } else if (event instanceof ReachabilityEvent change) {
-            learn(MembershipView.memberOf(change.member(), !(change instanceof UnreachableMember)));
+            updateMember(MembershipView.toMember(change.member(), !(change instanceof UnreachableMember)));
         }
         return this;
     }
 
-    private void learn(Member after) {
+    private void updateMember(Member after) {
         Optional<Member> before = view.find(after.node());
         view.put(after);
-        List<MembershipEvent> events = Changes.between(before, after);
-        events.forEach(this::log);
+        List<MembershipEvent> events = MemberTransitions.eventsBetween(before, after);
+        events.forEach(this::logEvent);
         publish(events);
-        publish(doubts.follow(after, before.isEmpty()));
+        publish(suspicionTracker.onMemberChanged(after, before.isEmpty()));
     }
 
-    private Behavior<Command> doubt(Output output) {
-        publish(doubts.follow(output, Doubts.subjectOf(output).flatMap(view::find)));
+    private Behavior<Command> onSwimOutput(SwimOutput output) {
+        publish(suspicionTracker.onSwimOutput(
+                output, SuspicionTracker.affectedNode(output).flatMap(view::find)));
         return this;
     }
 
-    private Behavior<Command> endWatch() {
+    private Behavior<Command> onPostStop() {
         swim.close();
         return this;
     }
 
     /** When this node shuts down, Pekko reports every member as removed; only of this node is that true. */
-    private void forget(MemberRemoved removed) {
-        NodeId node = MembershipView.nodeOf(removed.member().uniqueAddress());
+    private void onMemberRemoved(MemberRemoved removed) {
+        NodeId node = MembershipView.toNodeId(removed.member().uniqueAddress());
         boolean isSelf = node.equals(view.self().node());
         if (isShuttingDown && !isSelf) {
             return;
         }
         view.remove(node);
         if (!isSelf) {
-            String end = removed.previousStatus().equals(MemberStatus.down()) ? "is removed" : "has left";
+            String outcome = removed.previousStatus().equals(MemberStatus.down()) ? "is removed" : "has left";
             OneLineLogger.of(getContext())
                     .info(
                             "[{}] {}; members: {}",
                             node.address(),
-                            end,
+                            outcome,
                             view.members().size());
         }
-        doubts.forget(node);
+        suspicionTracker.remove(node);
         publish(List.of(new MembershipEvent.Removed(node)));
     }
 
     /** Who was there before this node is not news. */
-    private void log(MembershipEvent event) {
+    private void logEvent(MembershipEvent event) {
         boolean isSelf = event.node().equals(view.self().node());
         if (isSelf && event instanceof MembershipEvent.Leaving) {
-            OneLineLogger.of(getContext()).info("This node leaves its cluster");
+            OneLineLogger.of(getContext()).info("This node is leaving the cluster");
         } else if (event instanceof MembershipEvent.Up && view.self().status() == Member.Status.UP) {
-            String who = isSelf ? "This node" : "[" + event.node().address() + "]";
+            String subject = isSelf ? "This node" : "[" + event.node().address() + "]";
             OneLineLogger.of(getContext())
-                    .info("{} is up; members: {}", who, view.members().size());
+                    .info("{} is up; members: {}", subject, view.members().size());
         }
     }
 
-    private Behavior<Command> replayTo(Subscribe subscriber) {
+    private Behavior<Command> onSubscribe(Subscribe subscriber) {
         subscribers.add(subscriber);
         for (Member member : view.members()) {
-            Changes.between(Optional.empty(), member).forEach(event -> call(subscriber, event));
-            doubts.about(member.node()).forEach(event -> call(subscriber, event));
+            MemberTransitions.eventsBetween(Optional.empty(), member)
+                    .forEach(event -> notifySubscriber(subscriber, event));
+            suspicionTracker.replayEventsFor(member.node()).forEach(event -> notifySubscriber(subscriber, event));
         }
         return this;
     }
 
-    private Behavior<Command> drop(Subscribe subscriber) {
+    private Behavior<Command> onUnsubscribe(Subscribe subscriber) {
         subscribers.remove(subscriber);
         return this;
     }
 
     private void publish(List<MembershipEvent> events) {
-        events.forEach(event -> List.copyOf(subscribers).forEach(subscriber -> call(subscriber, event)));
+        events.forEach(event -> List.copyOf(subscribers).forEach(subscriber -> notifySubscriber(subscriber, event)));
     }
 
-    private void call(Subscribe subscriber, MembershipEvent event) {
+    private void notifySubscriber(Subscribe subscriber, MembershipEvent event) {
         try {
             subscriber.listener.accept(event);
-        } catch (RuntimeException thrown) {
-            OneLineLogger.of(getContext()).error("A membership listener failed on [{}]", event, thrown);
+        } catch (RuntimeException failure) {
+            OneLineLogger.of(getContext())
+                    .error("A membership listener threw an exception while handling [{}]", event, failure);
         }
     }
 }

@@ -15,11 +15,11 @@ public record MembershipHealth(int localHealth, boolean isIsolated, List<PeerHea
     /** Nothing is known, as SWIM is not in use. */
     public static final MembershipHealth UNKNOWN = new MembershipHealth(0, false, List.of());
 
-    private static final int WORST = 8;
+    private static final int MAX_LOCAL_HEALTH = 8;
 
     /** Checks the local health and copies the list. */
     public MembershipHealth {
-        if (localHealth < 0 || localHealth > WORST) {
+        if (localHealth < 0 || localHealth > MAX_LOCAL_HEALTH) {
             throw new IllegalArgumentException("localHealth must be between 0 and 8, was " + localHealth);
         }
         peers = List.copyOf(peers);

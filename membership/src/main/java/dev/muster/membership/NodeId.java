@@ -12,18 +12,18 @@ public record NodeId(String host, int port, long uid) implements Comparable<Node
     /** A uid that no process has: whichever run is found at the address. */
     public static final long ANY_RUN = 0;
 
-    private static final int LAST_PORT = 65_535;
+    private static final int MAX_PORT = 65_535;
 
     /** Checks the port and the host. */
     public NodeId {
-        requireAddress(host, port);
+        requireValidAddress(host, port);
     }
 
-    static void requireAddress(String host, int port) {
+    static void requireValidAddress(String host, int port) {
         if (host.isBlank()) {
             throw new IllegalArgumentException("host must not be blank");
         }
-        if (port < 1 || port > LAST_PORT) {
+        if (port < 1 || port > MAX_PORT) {
             throw new IllegalArgumentException("port must be between 1 and 65535, was " + port);
         }
     }

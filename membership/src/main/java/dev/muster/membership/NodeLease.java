@@ -28,17 +28,17 @@ public final class NodeLease {
 
     /** Whether this node may act now. */
     public boolean isValid() {
-        return extension.isValid();
+        return extension.mayAct();
     }
 
     /** For how long it may, if nobody renews the lease; zero when it may not. */
     public Duration left() {
-        return extension.left();
+        return extension.remainingLeaseTime();
     }
 
     /** Completes once this node has a lease for the first time, which is about when it becomes a member. */
     public CompletionStage<Void> granted() {
-        return extension.granted();
+        return extension.whenFirstLeaseGranted();
     }
 
     /**
@@ -46,6 +46,6 @@ public final class NodeLease {
      * downed by other means than Muster's. Who gives the place of a removed member to another waits for this.
      */
     public CompletionStage<Void> othersEnded() {
-        return extension.othersEnded();
+        return extension.whenRemovedMembersFenced();
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class HealthValuesTest {
     @Test
-    void impossible_values_are_refused_by_name() {
+    void rejects_invalid_values_and_names_the_field() {
         TreeMap<String, Long> counts = new TreeMap<>();
         counts.put("probes", 1L);
 

@@ -70,7 +70,7 @@ class MembershipHealthTest {
     }
 
     @Test
-    void a_peer_that_answers_is_seen_alive_with_its_round_trip_and_what_was_done_is_counted() {
+    void reports_a_responsive_peer_as_alive_with_round_trip_time_and_counters() {
         here.createTestProbe().awaitAssert(Duration.ofMinutes(1), () -> {
             PeerHealth health = membership.health().find(peer).orElseThrow();
             assertThat(health.liveness()).isEqualTo(PeerHealth.Liveness.ALIVE);
@@ -85,7 +85,7 @@ class MembershipHealthTest {
 
     @Test
     @Tag("slow")
-    void the_last_peer_that_ends_is_unreachable_to_a_node_that_knows_it_may_be_cut_off_itself() throws Exception {
+    void a_node_whose_last_peer_stops_reports_it_unreachable_and_itself_isolated() throws Exception {
         ((ExtendedActorSystem) there.system().classicSystem()).finalTerminate();
 
         upTo(new MembershipEvent.Unreachable(peer));

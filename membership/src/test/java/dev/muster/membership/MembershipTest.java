@@ -42,7 +42,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_that_has_not_joined_knows_itself_and_no_member() {
+    void a_node_that_has_not_joined_reports_itself_and_no_members() {
         assertThat(membership.members()).isEmpty();
         assertThat(membership.self().status()).isEqualTo(Member.Status.JOINING);
         assertThat(membership.self().roles()).contains("front");
@@ -50,7 +50,7 @@ class MembershipTest {
     }
 
     @Test
-    void joining_and_leaving_are_told_in_order_and_seen_in_the_snapshot() throws Exception {
+    void join_and_leave_events_are_published_in_order_and_reflected_in_the_snapshot() throws Exception {
         NodeId self = membership.self().node();
         BlockingQueue<MembershipEvent> events = new LinkedBlockingQueue<>();
         membership.subscribe(events::add);
@@ -68,7 +68,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_late_listener_is_replayed_the_present_and_a_failing_one_hurts_nobody() throws Exception {
+    void a_late_listener_gets_the_current_state_and_a_failing_listener_affects_no_other() throws Exception {
         NodeId self = membership.self().node();
         Cluster cluster = Cluster.get(kit.system());
         BlockingQueue<MembershipEvent> early = new LinkedBlockingQueue<>();
@@ -115,7 +115,7 @@ class MembershipTest {
     }
 
     @Test
-    void without_swim_nothing_is_known_of_health_and_nothing_counted() {
+    void health_and_metrics_are_empty_without_swim() {
         assertThat(membership.health()).isEqualTo(MembershipHealth.UNKNOWN);
         assertThat(membership.metrics().counts()).isEmpty();
         assertThat(membership.metrics().count("probes")).isZero();

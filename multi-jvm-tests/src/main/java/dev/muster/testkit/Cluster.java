@@ -5,8 +5,8 @@ import dev.muster.faults.FaultPlan;
 import dev.muster.faults.FaultyNetwork;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
-import dev.muster.testkit.limits.FullDisk;
-import dev.muster.testkit.network.Places;
+import dev.muster.testkit.limits.FillableDisk;
+import dev.muster.testkit.network.NodeAttachments;
 import dev.muster.testkit.process.JvmProcess;
 import dev.muster.testkit.process.RemoteCall;
 import java.nio.file.Path;
@@ -37,49 +37,50 @@ public final class Cluster implements AutoCloseable {
     /** How long a node may take to say who hosts an entity, before the next is asked. */
     private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(3);
 
-    private final ClusterParts parts;
+    private final ClusterResources resources;
     private final ClusterSettings settings;
-    private final Recording recording;
-    private final Places places;
+    private final TestRecorder recorder;
+    private final NodeAttachments attachments;
     private final NodeLauncher launcher;
     private final ClusterFaults faults;
-    private final NodeFaults nodeFaults;
+    private final NodeFaultExecutor nodeFaults;
     private final @Nullable Network network;
     private final @Nullable ClusterDisk disk;
-    private final Situation situation;
-    private final Waiting waiting;
+    private final ClusterDiagnostics diagnostics;
+    private final ConditionWaiter waiter;
     private final List<ClusterNode> nodes = new CopyOnWriteArrayList<>();
 
-    Cluster(ClusterParts parts) {
-        this.parts = parts;
-        this.settings = parts.settings();
-        this.recording = parts.recording();
-        this.places = parts.places();
-        this.launcher = new NodeLauncher(settings, parts.conductor(), places, recording);
-        FaultyNetwork links = parts.network();
-        this.faults = new ClusterFaults(settings.faults(), links, places::names, recording, settings.seed());
-        this.nodeFaults = new NodeFaults(this, faults);
-        this.network = links == null ? null : new Network(links, faults);
-        FullDisk full = parts.disk();
-        this.disk = full == null ? null : new ClusterDisk(full, recording);
-        this.situation = new Situation(nodes, parts, faults);
-        this.waiting = new Waiting(recording.events(), situation);
+    Cluster(ClusterResources resources) {
+        this.resources = resources;
+        this.settings = resources.settings();
+        this.recorder = resources.recorder();
+        this.attachments = resources.attachments();
+        this.launcher = new NodeLauncher(settings, resources.conductor(), attachments, recorder);
+        FaultyNetwork faultyNetwork = resources.network();
+        this.faults =
+                new ClusterFaults(settings.faults(), faultyNetwork, attachments::nodeNames, recorder, settings.seed());
+        this.nodeFaults = new NodeFaultExecutor(this, faults);
+        this.network = faultyNetwork == null ? null : new Network(faultyNetwork, faults);
+        FillableDisk fillableDisk = resources.disk();
+        this.disk = fillableDisk == null ? null : new ClusterDisk(fillableDisk, recorder);
+        this.diagnostics = new ClusterDiagnostics(nodes, resources, faults);
+        this.waiter = new ConditionWaiter(recorder.events(), diagnostics);
     }
 
     /** Starts the first nodes; on failure the cluster is to be closed. */
-    void startFirst() {
+    void startInitialNodes() {
         switch (settings.formation()) {
             case FIRST_ALONE -> {
                 start();
-                List<String> others = settings.names().subList(1, settings.nodes());
-                nodes.addAll(AtOnce.all(others, name -> launch(name, process -> nodeOf(name, process))));
+                List<String> others = settings.initialNodeNames().subList(1, settings.nodes());
+                nodes.addAll(ParallelTasks.map(others, name -> launch(name, process -> createNode(name, process))));
             }
             case TOGETHER -> {
-                settings.names().forEach(places::of);
-                List<JvmProcess<Node>> booted = AtOnce.all(settings.names(), launcher::boot);
-                nodes.addAll(AtOnce.all(booted, process -> {
-                    launcher.begin(process);
-                    return nodeOf(process.name(), process);
+                settings.initialNodeNames().forEach(attachments::getOrAttach);
+                List<JvmProcess<Node>> booted = ParallelTasks.map(settings.initialNodeNames(), launcher::forkIdle);
+                nodes.addAll(ParallelTasks.map(booted, process -> {
+                    launcher.startNodeIn(process);
+                    return createNode(process.name(), process);
                 }));
             }
         }
@@ -87,7 +88,7 @@ public final class Cluster implements AutoCloseable {
 
     /** As {@link #start()}, with that release. */
     public synchronized ClusterNode start(Release release) {
-        launcher.release(nextName(), release);
+        launcher.setRelease(nextName(), release);
         return start();
     }
 
@@ -99,21 +100,22 @@ public final class Cluster implements AutoCloseable {
     public synchronized ClusterNode start() {
         String name = nextName();
         return launch(name, process -> {
-            ClusterNode node = nodeOf(name, process);
+            ClusterNode node = createNode(name, process);
             nodes.add(node);
             return node;
         });
     }
 
-    private ClusterNode nodeOf(String name, JvmProcess<Node> process) {
-        return new ClusterNode(this, name, places.of(name).address(), process);
+    private ClusterNode createNode(String name, JvmProcess<Node> process) {
+        return new ClusterNode(this, name, attachments.getOrAttach(name).address(), process);
     }
 
     /** Starts the JVM of a node and hands it over once the node is up. */
-    <R> R launch(String name, Function<JvmProcess<Node>, R> owner) {
-        places.of(name);
-        faults.spread();
-        return launcher.join(name, () -> members().map(ClusterNode::address).toList(), owner);
+    <R> R launch(String name, Function<JvmProcess<Node>, R> wrapper) {
+        attachments.getOrAttach(name);
+        faults.applyToNetwork();
+        return launcher.join(
+                name, () -> callableMembers().map(ClusterNode::address).toList(), wrapper);
     }
 
     /** All nodes in the order of their first start, running or not. */
@@ -141,7 +143,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     /** Those that can be called and have not ended themselves. */
-    private Stream<ClusterNode> members() {
+    private Stream<ClusterNode> callableMembers() {
         return awake().stream().filter(node -> !node.isTerminated());
     }
 
@@ -163,10 +165,10 @@ public final class Cluster implements AutoCloseable {
      * @throws IllegalStateException if there is none
      */
     public ClusterNode anyOther(ClusterNode node) {
-        return members()
+        return callableMembers()
                 .filter(other -> other != node)
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("no other node runs than " + node));
+                .orElseThrow(() -> new IllegalStateException("No node other than " + node + " is running"));
     }
 
     /** Stops each node and starts it again, one after the other, each only after all see the one before up again. */
@@ -187,9 +189,9 @@ public final class Cluster implements AutoCloseable {
      * @throws AssertionError if they are not all up after eight tries of 25 s each
      */
     public void recover() {
-        faults.inForce().forEach(FaultInForce::heal);
+        faults.activeHandles().forEach(FaultInForce::heal);
         nodeFaults.await(PATIENCE);
-        new Recovery(this).run();
+        new ClusterRecovery(this).run();
     }
 
     /**
@@ -201,14 +203,17 @@ public final class Cluster implements AutoCloseable {
     }
 
     /** As {@link #awaitAllUp()}, with its own deadline. */
-    public void awaitAllUp(Duration within) {
-        List<String> expected = View.linesOf(living());
-        await("every running node sees " + expected, within, () -> View.seeExactly(awake(), living()));
+    public void awaitAllUp(Duration timeout) {
+        List<String> expected = View.expectedLines(living());
+        await("every running node sees " + expected, timeout, () -> View.allSeeExactly(awake(), living()));
     }
 
-    /** Waits until each of {@code these} sees exactly these, all of them up and reachable. */
-    public void awaitUp(Collection<ClusterNode> these, Duration within) {
-        await("each of " + these + " sees " + View.linesOf(these), within, () -> View.seeExactly(these, these));
+    /** Waits until each of {@code expectedNodes} sees exactly these, all of them up and reachable. */
+    public void awaitUp(Collection<ClusterNode> expectedNodes, Duration timeout) {
+        await(
+                "each of " + expectedNodes + " sees " + View.expectedLines(expectedNodes),
+                timeout,
+                () -> View.allSeeExactly(expectedNodes, expectedNodes));
     }
 
     /**
@@ -218,14 +223,14 @@ public final class Cluster implements AutoCloseable {
      * @throws AssertionError if none does within {@link #PATIENCE}
      */
     public ClusterNode ownerOf(Class<?> type, String id) {
-        String what = "a running node hosts " + type.getSimpleName() + " " + id;
-        return waiting.untilPresent(what, PATIENCE, () -> findOwner(type, id));
+        String description = "a running node hosts " + type.getSimpleName() + " " + id;
+        return waiter.awaitValue(description, PATIENCE, () -> findOwner(type, id));
     }
 
     /** One that is cut off may not know; then the next is asked. */
     private Optional<ClusterNode> findOwner(Class<?> type, String id) {
-        return members()
-                .map(asked -> asked.call(node -> node.where(type, id)
+        return callableMembers()
+                .map(member -> member.call(node -> node.where(type, id)
                         .toCompletableFuture()
                         .get(OWNER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         .map(NodeId::address)
@@ -238,47 +243,47 @@ public final class Cluster implements AutoCloseable {
     /**
      * Waits until {@code condition} holds. A condition that throws does not hold yet.
      *
-     * @param what the condition in words, for the message
+     * @param description the condition in words, for the message
      * @throws AssertionError if it does not hold within that time; says what every node believed
      */
-    public void await(String what, Duration within, BooleanSupplier condition) {
-        recording.action("wait until " + what);
-        waiting.until(what, within, condition);
-        recording.action("now " + what);
+    public void await(String description, Duration timeout, BooleanSupplier condition) {
+        recorder.recordAction("wait until " + description);
+        waiter.awaitCondition(description, timeout, condition);
+        recorder.recordAction("now " + description);
     }
 
     /**
-     * Watches {@code condition} for {@code time}: it must hold now, at the end, and whenever it is looked at between, about
+     * Watches {@code condition} for {@code duration}: it must hold now, at the end, and whenever it is looked at between, about
      * every 100 ms. A condition that throws does not hold.
      *
-     * @param what the condition in words, for the message
+     * @param description the condition in words, for the message
      * @throws AssertionError at once when it does not hold; says what every node believed
      */
-    public void during(String what, Duration time, BooleanSupplier condition) {
-        recording.action("watch for " + time.toMillis() / 1000.0 + " s that " + what);
-        waiting.throughout(what, time, condition);
+    public void during(String description, Duration duration, BooleanSupplier condition) {
+        recorder.recordAction("watch for " + duration.toMillis() / 1000.0 + " s that " + description);
+        waiter.assertHoldsFor(description, duration, condition);
     }
 
     /** Waits, at most {@link #PATIENCE}, until {@code condition} holds on every running node that is not paused. */
-    public void awaitOnAll(String what, RemoteCall<Node, Boolean> condition) {
-        await(what, PATIENCE, () -> awake().stream().allMatch(node -> node.call(condition)));
+    public void awaitOnAll(String description, RemoteCall<Node, Boolean> condition) {
+        await(description, PATIENCE, () -> awake().stream().allMatch(node -> node.call(condition)));
     }
 
     /** What nodes have pushed, in the order of arrival; the last 10,000 events. */
     public List<ClusterEvent> events() {
-        return recording.events().events();
+        return recorder.events().events();
     }
 
     /**
-     * The first event as {@code wanted}, of those that nodes have pushed since the test began and those that they push
+     * The first event as {@code predicate}, of those that nodes have pushed since the test began and those that they push
      * within that time.
      *
-     * @param what the event in words, for the message
+     * @param description the event in words, for the message
      * @throws AssertionError if none comes within that time; says what every node believed
      */
-    public ClusterEvent awaitEvent(String what, Duration within, Predicate<ClusterEvent> wanted) {
-        recording.action("wait for " + what);
-        return waiting.untilPresent(what, within, () -> recording.events().first(wanted));
+    public ClusterEvent awaitEvent(String description, Duration timeout, Predicate<ClusterEvent> predicate) {
+        recorder.recordAction("wait for " + description);
+        return waiter.awaitValue(description, timeout, () -> recorder.events().findFirst(predicate));
     }
 
     /**
@@ -289,8 +294,8 @@ public final class Cluster implements AutoCloseable {
     public Network network() {
         if (network == null) {
             throw new IllegalStateException(
-                    "this cluster runs on plain loopback, without a network that could be faulty: "
-                            + "declare the faults that the test uses, such as @ClusterTest(faults = FaultKind.PARTITION)");
+                    "This cluster runs on plain loopback and cannot inject network faults. Declare "
+                            + "the faults that the test uses, such as @ClusterTest(faults = FaultKind.PARTITION)");
         }
         return network;
     }
@@ -301,19 +306,19 @@ public final class Cluster implements AutoCloseable {
      * @throws IllegalStateException if {@link ClusterTest#faults} lacks {@code FaultKind.DISK_FULL}
      */
     public ClusterDisk disk() {
-        require(FaultKind.DISK_FULL);
+        requireDeclared(FaultKind.DISK_FULL);
         if (disk == null) {
-            throw new AssertionError("declared, but without a disk");
+            throw new AssertionError("DISK_FULL is declared, but no disk was mounted");
         }
         return disk;
     }
 
-    void require(FaultKind kind) {
-        settings.faults().require(kind);
+    void requireDeclared(FaultKind kind) {
+        settings.faults().requireDeclared(kind);
     }
 
-    boolean has(FaultKind kind) {
-        return settings.faults().has(kind);
+    boolean isDeclared(FaultKind kind) {
+        return settings.faults().contains(kind);
     }
 
     /**
@@ -326,8 +331,8 @@ public final class Cluster implements AutoCloseable {
      */
     public PlanRun run(FaultPlan plan) {
         faults.requireUsable(plan);
-        recording.action("begin a plan of " + plan.faults().size() + " faults");
-        return nodeFaults.run(plan);
+        recorder.recordAction("begin a plan of " + plan.faults().size() + " faults");
+        return nodeFaults.startPlan(plan);
     }
 
     /** Carries out a plan, and {@code workload} once in this thread meanwhile; returns when both are over. */
@@ -339,7 +344,7 @@ public final class Cluster implements AutoCloseable {
 
     /** Writes a line into the timeline of the test, {@code timeline.txt}. */
     public void note(String text) {
-        recording.action(text);
+        recorder.recordAction(text);
     }
 
     /** The seed of all chance in this test: {@code -Dcluster.seed}, or drawn and printed. */
@@ -349,46 +354,46 @@ public final class Cluster implements AutoCloseable {
 
     /** Where the test's logs and data are, and where the reports go when it fails. */
     public Path folder() {
-        return settings.folder();
+        return settings.directory();
     }
 
     /** What every node says the members are, one line per node. */
     public String beliefs() {
-        return situation.beliefs();
+        return diagnostics.describeViews();
     }
 
     /** Throws an {@link AssertionError} that says how a node has ended, if one has but by this test. */
-    void requireNoneLost() {
-        situation.requireHope();
+    void requireNoUnexpectedExit() {
+        diagnostics.requireNoUnexpectedExit();
     }
 
-    Recording recording() {
-        return recording;
+    TestRecorder recorder() {
+        return recorder;
     }
 
     ClusterFaults faults() {
         return faults;
     }
 
-    ClusterParts parts() {
-        return parts;
+    ClusterResources resources() {
+        return resources;
     }
 
     NodeLauncher launcher() {
         return launcher;
     }
 
-    void ended(ClusterNode node) {
-        places.notCallable(node.name());
-        recording.events().wake();
+    void onNodeExited(ClusterNode node) {
+        attachments.onNodeNotCallable(node.name());
+        recorder.events().wakeWaiters();
     }
 
     /** Kills every node; then ends the network and all else that was set up for the test. */
     @Override
     public void close() {
         nodeFaults.close();
-        nodes.forEach(ClusterNode::mayEnd);
-        parts.close();
+        nodes.forEach(ClusterNode::expectExit);
+        resources.close();
     }
 
     @Override

@@ -1,26 +1,26 @@
 package dev.muster.testkit;
 
-import dev.muster.testkit.limits.FullDisk;
+import dev.muster.testkit.limits.FillableDisk;
 
 /** The disk to which all nodes of a cluster write their journal; a small one of its own. Thread safe. */
 public final class ClusterDisk {
-    private final FullDisk disk;
-    private final Recording recording;
+    private final FillableDisk disk;
+    private final TestRecorder recorder;
 
-    ClusterDisk(FullDisk disk, Recording recording) {
+    ClusterDisk(FillableDisk disk, TestRecorder recorder) {
         this.disk = disk;
-        this.recording = recording;
+        this.recorder = recorder;
     }
 
     /** Leaves no room on it: every write that needs more of it fails with "no space left on device". */
     public void fill() {
-        recording.action("the disk is full");
+        recorder.recordAction("the disk is full");
         disk.fill();
     }
 
     /** Takes back what {@link #fill} wrote. */
     public void free() {
-        recording.action("the disk has room");
+        recorder.recordAction("the disk has free space again");
         disk.free();
     }
 }

@@ -25,18 +25,21 @@ final class ClusterExtension
 
     ClusterExtension() {}
 
-    private static TestRun run(ExtensionContext context) {
+    private static TestRun getOrCreateRun(ExtensionContext context) {
         return context.getStore(NAMESPACE)
-                .getOrComputeIfAbsent(TestRun.class, key -> new TestRun(RunSpec.of(context)), TestRun.class);
+                .getOrComputeIfAbsent(TestRun.class, key -> new TestRun(TestRunSpec.of(context)), TestRun.class);
     }
 
     /** Before the parameters are resolved, so that a network that is not there skips the test instead of failing it. */
     @Override
     public void beforeEach(ExtensionContext context) throws Exception {
         if (Arrays.asList(context.getRequiredTestMethod().getParameterTypes()).contains(Cluster.class)) {
-            TestRun run = run(context);
+            TestRun run = getOrCreateRun(context);
             try {
-                StallGuard.guard(run::cluster, run::disturbance, run.spec().onStall());
+                StallGuard.guard(
+                        run::getOrStartCluster,
+                        run::invalidatingStall,
+                        run.spec().onStall());
             } catch (Exception | Error failure) {
                 throw failure;
             } catch (Throwable other) {
@@ -51,45 +54,47 @@ final class ClusterExtension
         return context.getTestMethod().isPresent()
                 && (type == Cluster.class
                         || type == History.class
-                        || (type == FaultPlan.class && property(context).isPresent()));
+                        || (type == FaultPlan.class && findProperty(context).isPresent()));
     }
 
-    private static Optional<ClusterProperty> property(ExtensionContext context) {
+    private static Optional<ClusterProperty> findProperty(ExtensionContext context) {
         return context.getTestMethod().map(method -> method.getAnnotation(ClusterProperty.class));
     }
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Class<?> type = parameter.getParameter().getType();
-        TestRun run = run(context);
+        TestRun run = getOrCreateRun(context);
         if (type == History.class) {
             return run.history();
         }
-        return type == FaultPlan.class ? run.plan() : run.cluster();
+        return type == FaultPlan.class ? run.plan() : run.getOrStartCluster();
     }
 
     @Override
     public void interceptBeforeEachMethod(
             Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
             throws Throwable {
-        guard(invocation, context);
+        runWithStallGuard(invocation, context);
     }
 
     @Override
     public void interceptTestMethod(
             Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
             throws Throwable {
-        guardTest(invocation, context);
+        runTestWithStallGuard(invocation, context);
     }
 
     @Override
     public void interceptTestTemplateMethod(
             Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
             throws Throwable {
-        property(context)
+        findProperty(context)
                 .ifPresent(property -> context.getStore(NAMESPACE)
-                        .put(PropertyShrinking.class, PropertyShrinking.of(run(context), property, method)));
-        guardTest(invocation, context);
+                        .put(
+                                ClusterPropertyShrinker.class,
+                                ClusterPropertyShrinker.of(getOrCreateRun(context), property, method)));
+        runTestWithStallGuard(invocation, context);
     }
 
     /** Of a dynamic test JUnit tells nobody but here that it has failed. */
@@ -97,9 +102,9 @@ final class ClusterExtension
     public void interceptDynamicTest(
             Invocation<Void> invocation, DynamicTestInvocationContext test, ExtensionContext context) throws Throwable {
         try {
-            guardTest(invocation, context);
+            runTestWithStallGuard(invocation, context);
         } catch (Throwable failure) {
-            run(context).failed(failure);
+            getOrCreateRun(context).recordFailure(failure);
             throw failure;
         }
     }
@@ -108,19 +113,19 @@ final class ClusterExtension
     public void interceptAfterEachMethod(
             Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
             throws Throwable {
-        guard(invocation, context);
+        runWithStallGuard(invocation, context);
     }
 
-    private static void guard(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
-        TestRun run = run(context);
-        StallGuard.guard(invocation, run::disturbance, run.spec().onStall());
+    private static void runWithStallGuard(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
+        TestRun run = getOrCreateRun(context);
+        StallGuard.guard(invocation, run::invalidatingStall, run.spec().onStall());
     }
 
-    private static void guardTest(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
-        guard(
+    private static void runTestWithStallGuard(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
+        runWithStallGuard(
                 () -> {
                     invocation.proceed();
-                    run(context).requireNoneLost();
+                    getOrCreateRun(context).requireNoUnexpectedExit();
                     return null;
                 },
                 context);
@@ -134,11 +139,11 @@ final class ClusterExtension
         if (run == null) {
             return;
         }
-        context.getExecutionException().ifPresent(run::failed);
+        context.getExecutionException().ifPresent(run::recordFailure);
         run.finish();
-        PropertyShrinking shrinking = store.remove(PropertyShrinking.class, PropertyShrinking.class);
-        if (shrinking != null && run.hasFailed()) {
-            shrinking.shrink();
+        ClusterPropertyShrinker shrinker = store.remove(ClusterPropertyShrinker.class, ClusterPropertyShrinker.class);
+        if (shrinker != null && run.hasFailed()) {
+            shrinker.shrink();
         }
     }
 }

@@ -18,76 +18,76 @@ import org.opentest4j.TestAbortedException;
 final class ClusterFaults {
     private final DeclaredFaults declared;
     private final @Nullable FaultyNetwork network;
-    private final Supplier<List<String>> names;
-    private final Recording recording;
-    private final SplittableRandom chance;
+    private final Supplier<List<String>> nodeNames;
+    private final TestRecorder recorder;
+    private final SplittableRandom random;
     private final ActiveFaults active = new ActiveFaults();
-    private final List<FaultInForce> inForce = new ArrayList<>();
-    private Runnable nodesChanged = () -> {};
+    private final List<FaultInForce> activeHandles = new ArrayList<>();
+    private Runnable nodeFaultListener = () -> {};
 
     /**
      * None at first.
      *
-     * @param names those of all nodes that have a place in the network
+     * @param nodeNames those of all nodes that have a place in the network
      */
     ClusterFaults(
             DeclaredFaults declared,
             @Nullable FaultyNetwork network,
-            Supplier<List<String>> names,
-            Recording recording,
+            Supplier<List<String>> nodeNames,
+            TestRecorder recorder,
             long seed) {
         this.declared = declared;
         this.network = network;
-        this.names = names;
-        this.recording = recording;
-        this.chance = new SplittableRandom(seed);
+        this.nodeNames = nodeNames;
+        this.recorder = recorder;
+        this.random = new SplittableRandom(seed);
     }
 
     /** Who carries out faults of nodes: called after each begin and end of one. Call it before the first. */
-    void carriedOutBy(Runnable changed) {
-        nodesChanged = changed;
+    void setNodeFaultListener(Runnable listener) {
+        nodeFaultListener = listener;
     }
 
-    List<String> names() {
-        return names.get();
+    List<String> nodeNames() {
+        return nodeNames.get();
     }
 
     /** Begins a fault that lasts; one on links is in force when this returns. */
     FaultInForce begin(Effect effect) {
-        FaultInForce begun;
+        FaultInForce startedFault;
         synchronized (this) {
             requireUsable(effect);
-            recording.action("begin " + effect);
-            ActiveFaults.Handle handle = active.begin(effect, chance);
-            begun = new FaultInForce(effect, () -> end(handle));
-            inForce.add(begun);
+            recorder.recordAction("begin " + effect);
+            ActiveFaults.Handle handle = active.begin(effect, random);
+            startedFault = new FaultInForce(effect, () -> end(handle));
+            activeHandles.add(startedFault);
             try {
-                spread();
-            } catch (RuntimeException refused) {
-                begun.heal();
-                throw refused;
+                applyToNetwork();
+            } catch (RuntimeException failure) {
+                startedFault.heal();
+                throw failure;
             }
         }
-        tellNodes(effect);
-        return begun;
+        notifyIfNodeFault(effect);
+        return startedFault;
     }
 
     private void end(ActiveFaults.Handle handle) {
         synchronized (this) {
-            recording.action("end " + handle.effect());
+            recorder.recordAction("end " + handle.effect());
             active.end(handle);
-            inForce.removeIf(fault -> !fault.isInForce());
-            spread();
+            activeHandles.removeIf(fault -> !fault.isInForce());
+            applyToNetwork();
         }
-        tellNodes(handle.effect());
+        notifyIfNodeFault(handle.effect());
     }
 
     /** Breaks connections, now. */
     synchronized void reset(Effect.Reset effect) {
         requireUsable(effect);
-        recording.action(effect.toString());
+        recorder.recordAction(effect.toString());
         if (network != null) {
-            for (Direction pair : effect.pairs(names())) {
+            for (Direction pair : effect.pairs(nodeNames())) {
                 reset(network, pair);
             }
         }
@@ -96,35 +96,35 @@ final class ClusterFaults {
     private static void reset(FaultyNetwork network, Direction pair) {
         try {
             network.reset(pair.from(), pair.to());
-        } catch (UnsupportedOperationException kernel) {
-            throw new TestAbortedException(kernel.getMessage(), kernel); // it shows only when it is tried
+        } catch (UnsupportedOperationException unsupported) {
+            throw new TestAbortedException(unsupported.getMessage(), unsupported); // it shows only when it is tried
         }
     }
 
     /** Sets on the network what has changed; call it when nodes have come, too. */
-    synchronized void spread() {
+    synchronized void applyToNetwork() {
         if (network != null) {
-            active.changes(names()).forEach(network::set);
+            active.changes(nodeNames()).forEach(network::set);
         }
     }
 
-    private void tellNodes(Effect effect) {
-        if (!DeclaredFaults.isOfLinks(effect.kind())) {
-            nodesChanged.run();
+    private void notifyIfNodeFault(Effect effect) {
+        if (!DeclaredFaults.isNetworkFault(effect.kind())) {
+            nodeFaultListener.run();
         }
     }
 
     private void requireUsable(Effect effect) {
-        declared.require(effect.kind());
-        requireKnown(effect.names(), effect);
+        declared.requireDeclared(effect.kind());
+        requireKnownNodes(effect.names(), effect);
     }
 
-    private void requireKnown(Collection<String> mentioned, Effect effect) {
-        List<String> known = names();
+    private void requireKnownNodes(Collection<String> mentioned, Effect effect) {
+        List<String> known = nodeNames();
         for (String name : mentioned) {
             if (!known.contains(name)) {
                 throw new IllegalArgumentException(
-                        "[" + effect + "] names [" + name + "], which is none of the nodes " + known);
+                        "Fault [" + effect + "] refers to unknown node [" + name + "]; the nodes are " + known);
             }
         }
     }
@@ -136,22 +136,22 @@ final class ClusterFaults {
      * @throws IllegalStateException if it holds a kind of fault that is not declared
      */
     void requireUsable(FaultPlan plan) {
-        plan.requireNames(names());
-        plan.faults().forEach(fault -> declared.require(fault.effect().kind()));
+        plan.requireNames(nodeNames());
+        plan.faults().forEach(fault -> declared.requireDeclared(fault.effect().kind()));
     }
 
     /** Those that are on, in the order in which they began. */
-    synchronized List<FaultInForce> inForce() {
-        return List.copyOf(inForce);
+    synchronized List<FaultInForce> activeHandles() {
+        return List.copyOf(activeHandles);
     }
 
-    /** What {@code reading} finds in the faults that are on. */
-    synchronized <T> T read(java.util.function.Function<ActiveFaults, T> reading) {
-        return reading.apply(active);
+    /** What {@code query} finds in the faults that are on. */
+    synchronized <T> T queryActiveFaults(java.util.function.Function<ActiveFaults, T> query) {
+        return query.apply(active);
     }
 
     /** For messages. */
     synchronized String describe() {
-        return active.effects().isEmpty() ? "no fault is in force" : "in force: " + active.effects();
+        return active.effects().isEmpty() ? "no active faults" : "active faults: " + active.effects();
     }
 }

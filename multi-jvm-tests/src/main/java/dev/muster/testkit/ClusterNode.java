@@ -26,41 +26,41 @@ public final class ClusterNode {
     private final String address;
     private volatile JvmProcess<Node> process;
     /** Whether its present JVM has been told to end, or was expected to. */
-    private volatile boolean isToEnd;
+    private volatile boolean isExitExpected;
 
     ClusterNode(Cluster cluster, String name, String address, JvmProcess<Node> process) {
         this.cluster = cluster;
         this.name = name;
         this.address = address;
         this.process = process;
-        watch(process);
+        watchForExit(process);
     }
 
-    private void watch(JvmProcess<Node> launched) {
+    private void watchForExit(JvmProcess<Node> launched) {
         launched.onExit(() -> {
-            if (launched == process && !isToEnd) {
-                cluster.recording().action(name + " ended by itself, exit code " + launched.exitCode());
-                hasEnded(System.nanoTime());
+            if (launched == process && !isExitExpected) {
+                cluster.recorder().recordAction(name + " exited on its own, exit code " + launched.exitCode());
+                recordExit(System.nanoTime());
             }
         });
     }
 
-    private void hasEnded(long nanos) {
-        cluster.ended(this);
-        cluster.recording().nodeEnds(name, nanos);
+    private void recordExit(long nanos) {
+        cluster.onNodeExited(this);
+        cluster.recorder().recordNodeExit(name, nanos);
     }
 
     /** How its JVM ended, if this test neither ended it nor waited for that. */
-    Optional<String> loss() {
-        return isToEnd || !process.hasEnded()
+    Optional<String> describeUnexpectedExit() {
+        return isExitExpected || !process.hasEnded()
                 ? Optional.empty()
-                : Optional.of(name + " (pid " + pid() + ") ended by itself, exit code " + process.exitCode()
-                        + "; its log ends:\n" + LogTail.of(log(), JvmProcess.TAIL_LINES));
+                : Optional.of(name + " (pid " + pid() + ") exited unexpectedly, exit code " + process.exitCode()
+                        + "; its log ends:\n" + LogTail.readLastLines(log(), JvmProcess.TAIL_LINES));
     }
 
     /** From now on the end of its JVM is no failure. */
-    void mayEnd() {
-        isToEnd = true;
+    void expectExit() {
+        isExitExpected = true;
     }
 
     /** {@code n1}, {@code n2}, ... in the order of their first start. */
@@ -106,7 +106,7 @@ public final class ClusterNode {
         try {
             return process.call(call, timeout);
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
@@ -129,7 +129,7 @@ public final class ClusterNode {
         try {
             return process.remote(type, factory, CALL_TIMEOUT);
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
@@ -144,7 +144,7 @@ public final class ClusterNode {
 
     /** The newest view that its present JVM has pushed; empty before the first, soon after its start. Does not ask it. */
     public Optional<View> view() {
-        return events().view(name);
+        return events().latestView(name);
     }
 
     /** Whether its present JVM runs but is no member any more, as that of a downed node. Does not ask it. */
@@ -152,35 +152,38 @@ public final class ClusterNode {
         return events().isTerminated(name);
     }
 
-    /** Waits until it has pushed a view as {@code wanted}. */
-    public void awaitView(String what, Duration within, Predicate<View> wanted) {
-        cluster.await(name + ": " + what, within, () -> view().filter(wanted).isPresent());
+    /** Waits until it has pushed a view as {@code predicate}. */
+    public void awaitView(String description, Duration timeout, Predicate<View> predicate) {
+        cluster.await(
+                name + ": " + description,
+                timeout,
+                () -> view().filter(predicate).isPresent());
     }
 
-    /** The first event as {@code wanted} that it has pushed or pushes within that time. */
-    public ClusterEvent awaitEvent(String what, Duration within, Predicate<ClusterEvent> wanted) {
+    /** The first event as {@code predicate} that it has pushed or pushes within that time. */
+    public ClusterEvent awaitEvent(String description, Duration timeout, Predicate<ClusterEvent> predicate) {
         return cluster.awaitEvent(
-                name + ": " + what, within, event -> event.node().equals(name) && wanted.test(event));
+                name + ": " + description, timeout, event -> event.node().equals(name) && predicate.test(event));
     }
 
     /** Waits until its present JVM is no member any more, as that of a downed node: {@link NodeTerminated}. */
-    public void awaitTerminated(Duration within) {
-        cluster.await(name + " terminates", within, this::isTerminated);
+    public void awaitTerminated(Duration timeout) {
+        cluster.await(name + " terminates", timeout, this::isTerminated);
     }
 
-    private EventLog events() {
-        return cluster.recording().events();
+    private NodeEventLog events() {
+        return cluster.recorder().events();
     }
 
     /** Kills the JVM at once, as {@code kill -9} does, and waits until the process is gone. */
     public void kill() {
-        cluster.recording().action("kill " + name);
+        cluster.recorder().recordAction("kill " + name);
         boolean wasAlive = isAlive();
         long nanos = System.nanoTime();
-        mayEnd();
+        expectExit();
         process.kill();
         if (wasAlive) {
-            hasEnded(nanos);
+            recordExit(nanos);
         }
     }
 
@@ -190,9 +193,9 @@ public final class ClusterNode {
      *
      * @throws AssertionError if it does not within that time
      */
-    public int awaitExit(Duration within) {
-        mayEnd();
-        cluster.await(name + " ends", within, () -> !isAlive());
+    public int awaitExit(Duration timeout) {
+        expectExit();
+        cluster.await(name + " exits", timeout, () -> !isAlive());
         return process.exitCode();
     }
 
@@ -205,12 +208,12 @@ public final class ClusterNode {
      * @throws org.opentest4j.TestAbortedException if this system has no {@code /proc} that shows it
      */
     public void pause() {
-        cluster.recording().action("pause " + name);
-        cluster.parts().places().notCallable(name);
+        cluster.recorder().recordAction("pause " + name);
+        cluster.resources().attachments().onNodeNotCallable(name);
         try {
             process.pause();
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
@@ -220,15 +223,15 @@ public final class ClusterNode {
      * @throws ProcessGoneException if the JVM is not running
      */
     public void resume() {
-        cluster.recording().action("resume " + name);
+        cluster.recorder().recordAction("resume " + name);
         try {
             boolean wasPaused = isPaused();
             process.resume();
             if (wasPaused) {
-                cluster.parts().places().callable(name);
+                cluster.resources().attachments().onNodeCallable(name);
             }
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
@@ -247,14 +250,14 @@ public final class ClusterNode {
      *     shows the reason
      */
     public void cpuQuota(double share) {
-        cluster.recording().action("limit " + name + " to " + share + " of a processor");
+        cluster.recorder().recordAction("limit " + name + " to " + share + " of a processor");
         process.limitCpu(share);
     }
 
     /** Takes the limit of {@link #cpuQuota} back, if there is one. */
     public void unlimited() {
-        cluster.recording().action("no longer limit " + name);
-        process.unlimitCpu();
+        cluster.recorder().recordAction("remove the CPU limit of " + name);
+        process.removeCpuLimit();
     }
 
     /**
@@ -263,8 +266,8 @@ public final class ClusterNode {
      * @throws IllegalStateException if {@link ClusterTest#faults} lacks {@code FaultKind.CLOCK}
      */
     public NodeClock clock() {
-        cluster.require(FaultKind.CLOCK);
-        return new NodeClock(name, process.clock(), cluster.recording());
+        cluster.requireDeclared(FaultKind.CLOCK);
+        return new NodeClock(name, process.clock(), cluster.recorder());
     }
 
     /** The processor time of its present JVM so far; zero when that has ended, or the system does not tell. */
@@ -279,16 +282,16 @@ public final class ClusterNode {
      * @throws CallTimeoutException if that takes longer than 40 seconds; the JVM has been killed then
      */
     public void stop() {
-        cluster.recording().action("stop " + name);
+        cluster.recorder().recordAction("stop " + name);
         boolean wasAlive = isAlive();
-        mayEnd();
+        expectExit();
         try {
             process.stop();
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         } finally {
             if (wasAlive && !isAlive()) {
-                hasEnded(System.nanoTime());
+                recordExit(System.nanoTime());
             }
         }
     }
@@ -299,22 +302,22 @@ public final class ClusterNode {
      * @throws IllegalStateException if it still runs
      */
     public void restart() {
-        requireEnded();
-        watch(cluster.launch(name, launched -> {
+        requireNotRunning();
+        watchForExit(cluster.launch(name, launched -> {
             process = launched;
-            isToEnd = false;
+            isExitExpected = false;
             return launched;
         }));
     }
 
     /** As {@link #restart()}, with another release, which it keeps in later restarts. */
     public void restart(Release release) {
-        requireEnded();
-        cluster.launcher().release(name, release);
+        requireNotRunning();
+        cluster.launcher().setRelease(name, release);
         restart();
     }
 
-    private void requireEnded() {
+    private void requireNotRunning() {
         if (isAlive()) {
             throw new IllegalStateException(name + " must be killed or stopped before it is restarted");
         }
@@ -324,7 +327,7 @@ public final class ClusterNode {
         try {
             return process.threadDump(timeout);
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 

@@ -9,7 +9,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 
 /** The runs of a method with {@link ClusterProperty}. */
 final class ClusterPropertyInvocations implements TestTemplateInvocationContextProvider {
-    private static final int MOST_RUNS = 10_000;
+    private static final int MAX_RUNS = 10_000;
 
     ClusterPropertyInvocations() {}
 
@@ -20,26 +20,26 @@ final class ClusterPropertyInvocations implements TestTemplateInvocationContextP
 
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
-        int runs = runs(context);
-        return IntStream.rangeClosed(1, runs).mapToObj(run -> named("run " + run + " of " + runs));
+        int runs = runCount(context);
+        return IntStream.rangeClosed(1, runs).mapToObj(run -> namedInvocation("run " + run + " of " + runs));
     }
 
-    private static int runs(ExtensionContext context) {
-        if (RunSpec.option(context, RunSpec.SEED).isPresent()
-                || RunSpec.option(context, RunSpec.PLAN).isPresent()) {
+    private static int runCount(ExtensionContext context) {
+        if (TestRunSpec.readOption(context, TestRunSpec.SEED_OPTION).isPresent()
+                || TestRunSpec.readOption(context, TestRunSpec.PLAN_OPTION).isPresent()) {
             return 1;
         }
         int runs = context.getRequiredTestMethod()
                 .getAnnotation(ClusterProperty.class)
                 .runs();
-        if (runs < 1 || runs > MOST_RUNS) {
-            throw new IllegalArgumentException("runs of @ClusterProperty must be 1 to " + MOST_RUNS + ", was " + runs);
+        if (runs < 1 || runs > MAX_RUNS) {
+            throw new IllegalArgumentException("runs of @ClusterProperty must be 1 to " + MAX_RUNS + ", was " + runs);
         }
         return runs;
     }
 
     /** A run that JUnit shows under this name. */
-    static TestTemplateInvocationContext named(String name) {
+    static TestTemplateInvocationContext namedInvocation(String name) {
         return new TestTemplateInvocationContext() {
             @Override
             public String getDisplayName(int run) {

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * @param title what the test is called in messages
  * @param faults what the test declares
  * @param seed of all chance in the test
- * @param folder for logs and data
+ * @param directory for logs and data
  */
 record ClusterSettings(
         int nodes,
@@ -26,7 +26,7 @@ record ClusterSettings(
         String title,
         DeclaredFaults faults,
         long seed,
-        Path folder) {
+        Path directory) {
     private static final int MAX_NODES = 16;
 
     ClusterSettings {
@@ -35,11 +35,11 @@ record ClusterSettings(
         }
         entities = List.copyOf(entities);
         jvmFlags = List.copyOf(jvmFlags);
-        entities.forEach(NodeStart::requireMakeable);
-        NodeStart.requireMakeable(setup);
+        entities.forEach(TestNodeFactory::requireNoArgConstructor);
+        TestNodeFactory.requireNoArgConstructor(setup);
     }
 
-    static ClusterSettings of(ClusterTest test, String title, DeclaredFaults faults, long seed, Path folder) {
+    static ClusterSettings of(ClusterTest test, String title, DeclaredFaults faults, long seed, Path directory) {
         return new ClusterSettings(
                 test.nodes(),
                 test.formation(),
@@ -50,11 +50,11 @@ record ClusterSettings(
                 title,
                 faults,
                 seed,
-                folder);
+                directory);
     }
 
-    /** The same for another run of the test, with {@code ending} behind its title and its folder's name. */
-    ClusterSettings another(String ending) {
+    /** The same for another run of the test, with {@code suffix} behind its title and its folder's name. */
+    ClusterSettings withSuffix(String suffix) {
         return new ClusterSettings(
                 nodes,
                 formation,
@@ -62,19 +62,19 @@ record ClusterSettings(
                 release,
                 setup,
                 jvmFlags,
-                title + ending,
+                title + suffix,
                 faults,
                 seed,
-                folder.resolveSibling(folder.getFileName() + ending));
+                directory.resolveSibling(directory.getFileName() + suffix));
     }
 
     /** The names of the nodes that start before the test. */
-    List<String> names() {
+    List<String> initialNodeNames() {
         return IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList();
     }
 
     /** Where all nodes write: one journal for all, so that any node can take over any entity. */
-    Path data() {
-        return folder.resolve("data");
+    Path dataDirectory() {
+        return directory.resolve("data");
     }
 }

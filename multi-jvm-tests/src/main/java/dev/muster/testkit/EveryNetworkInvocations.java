@@ -26,11 +26,12 @@ final class EveryNetworkInvocations implements TestTemplateInvocationContextProv
 
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
-        ClusterTest test = RunSpec.annotation(context);
-        if (DeclaredFaults.of(test.faults()).ofLinks().isEmpty()) {
-            throw new IllegalStateException("@EveryNetwork on " + context.getRequiredTestMethod()
-                    + " needs a fault of links in @ClusterTest(faults = ...): without one all run on plain loopback");
+        ClusterTest test = TestRunSpec.findClusterTest(context);
+        if (DeclaredFaults.of(test.faults()).networkKinds().isEmpty()) {
+            throw new IllegalStateException(
+                    "@EveryNetwork on " + context.getRequiredTestMethod()
+                            + " needs a network fault in @ClusterTest(faults = ...); without one, every run uses plain loopback");
         }
-        return modes(test).stream().map(NetworkChoice::describe).map(ClusterPropertyInvocations::named);
+        return modes(test).stream().map(NetworkChoice::describe).map(ClusterPropertyInvocations::namedInvocation);
     }
 }

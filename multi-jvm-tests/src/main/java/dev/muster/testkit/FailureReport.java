@@ -17,79 +17,82 @@ import org.opentest4j.TestAbortedException;
  */
 final class FailureReport {
     private static final int TAIL_LINES = 20;
-    private static final String PLAN = "plan.txt";
+    private static final String PLAN_FILE_NAME = "plan.txt";
 
-    private final RunSpec spec;
+    private final TestRunSpec spec;
     private final Cluster cluster;
     private final History history;
-    private final Path folder;
+    private final Path directory;
 
-    FailureReport(RunSpec spec, Cluster cluster, History history) {
+    FailureReport(TestRunSpec spec, Cluster cluster, History history) {
         this.spec = spec;
         this.cluster = cluster;
         this.history = history;
-        this.folder = spec.settings().folder();
+        this.directory = spec.settings().directory();
     }
 
     /** The cluster must still be there. */
     void write(Throwable failure) {
-        String beliefs = cluster.beliefs();
-        keep("beliefs.txt", () -> beliefs + "\n" + cluster.faults().describe() + "\n");
-        cluster.nodes().forEach(this::keepThreads);
-        keep("timeline.txt", () -> cluster.recording().timeline().text());
-        keep("history.txt", () -> history.transcript().text());
-        FaultyNetwork network = cluster.parts().network();
+        String views = cluster.beliefs();
+        writeFile("beliefs.txt", () -> views + "\n" + cluster.faults().describe() + "\n");
+        cluster.nodes().forEach(this::writeThreadDump);
+        writeFile("timeline.txt", () -> cluster.recorder().timeline().text());
+        writeFile("history.txt", () -> history.transcript().text());
+        FaultyNetwork network = cluster.resources().network();
         if (network != null) {
-            keep("network.txt", () -> NetworkChoice.describe(network.mode()) + "\n" + network.describe() + "\n");
+            writeFile("network.txt", () -> NetworkChoice.describe(network.mode()) + "\n" + network.describe() + "\n");
         }
-        String command = command(spec, Optional.ofNullable(network));
-        keep("reproduce.txt", () -> command + "\n");
-        print(System.err, failure, beliefs, command);
+        String command = rerunCommand(spec, Optional.ofNullable(network));
+        writeFile("reproduce.txt", () -> command + "\n");
+        print(System.err, failure, views, command);
     }
 
-    static String command(RunSpec spec, Optional<FaultyNetwork> network) {
-        Optional<String> plan = Optional.ofNullable(spec.plan()).map(kept -> Folders.relative(plan(spec)));
-        return spec.rerun().command(spec.settings().seed(), plan, network.map(used -> NetworkChoice.word(used.mode())));
+    static String rerunCommand(TestRunSpec spec, Optional<FaultyNetwork> network) {
+        Optional<String> plan =
+                Optional.ofNullable(spec.plan()).map(kept -> TestDirectories.relativeToModule(planFile(spec)));
+        return spec.rerun()
+                .format(spec.settings().seed(), plan, network.map(used -> NetworkChoice.optionValue(used.mode())));
     }
 
     /** Where the plan of a property's run is from its beginning on: what ran it may have been that very file. */
-    static Path plan(RunSpec spec) {
-        return spec.settings().folder().resolve(PLAN);
+    static Path planFile(TestRunSpec spec) {
+        return spec.settings().directory().resolve(PLAN_FILE_NAME);
     }
 
-    private void keepThreads(ClusterNode node) {
+    private void writeThreadDump(ClusterNode node) {
         if (!node.isAlive()) {
             return;
         }
-        keep(
+        writeFile(
                 node.name() + ".threads.txt",
                 () -> node.isPaused()
-                        ? node + ": its threads stand still and cannot be asked\n"
-                        : node.threadDump(Situation.TIMEOUT));
+                        ? node + ": its threads cannot be dumped while it is paused\n"
+                        : node.threadDump(ClusterDiagnostics.QUERY_TIMEOUT));
     }
 
-    private void keep(String name, Callable<String> content) {
+    private void writeFile(String name, Callable<String> content) {
         try {
-            Files.writeString(folder.resolve(name), content.call());
+            Files.writeString(directory.resolve(name), content.call());
         } catch (Exception failure) {
-            System.err.println("no " + name + " of " + spec.settings().title() + ": " + failure);
+            System.err.println(
+                    "Failed to write " + name + " for " + spec.settings().title() + ": " + failure);
         }
     }
 
-    private void print(PrintStream out, Throwable failure, String beliefs, String command) {
+    private void print(PrintStream out, Throwable failure, String views, String command) {
         if (failure instanceof TestAbortedException) {
-            out.println("reports of " + spec.settings().title() + ", which was aborted: " + folder);
+            out.println(spec.settings().title() + " was aborted; reports are in " + directory);
             return;
         }
         out.println("==== " + spec.settings().title() + " failed: "
                 + String.valueOf(failure).lines().findFirst().orElse(""));
-        out.println(beliefs);
+        out.println(views);
         for (ClusterNode node : cluster.nodes()) {
             out.println("---- " + node + ", end of " + node.log());
-            out.println(LogTail.of(node.log(), TAIL_LINES));
+            out.println(LogTail.readLastLines(node.log(), TAIL_LINES));
         }
         out.println("---- run it again: " + command);
-        out.println("---- reports, timeline and logs: " + folder);
+        out.println("---- reports, timeline and logs: " + directory);
         out.flush();
     }
 }

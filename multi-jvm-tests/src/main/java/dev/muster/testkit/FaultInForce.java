@@ -6,13 +6,13 @@ import dev.muster.faults.FaultPlan;
 /** A fault that a test has begun and can end. Thread safe. All faults end with the test. */
 public final class FaultInForce implements AutoCloseable {
     private final Effect effect;
-    private final Runnable end;
+    private final Runnable healAction;
     /** Written with the lock and read without: whoever asks may hold a lock that {@link #heal} needs. */
     private volatile boolean isInForce = true;
 
-    FaultInForce(Effect effect, Runnable end) {
+    FaultInForce(Effect effect, Runnable healAction) {
         this.effect = effect;
-        this.end = end;
+        this.healAction = healAction;
     }
 
     /** What it does. */
@@ -24,7 +24,7 @@ public final class FaultInForce implements AutoCloseable {
     public synchronized void heal() {
         if (isInForce) {
             isInForce = false;
-            end.run();
+            healAction.run();
         }
     }
 

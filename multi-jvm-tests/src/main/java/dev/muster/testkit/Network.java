@@ -35,12 +35,12 @@ public final class Network {
 
     /** Cuts two sides from each other, both ways and without a word; nodes on neither side reach both. */
     public FaultInForce partition(Collection<ClusterNode> left, Collection<ClusterNode> right) {
-        return begin(new Effect.Partition(names(left), names(right)));
+        return begin(new Effect.Partition(namesOf(left), namesOf(right)));
     }
 
     /** Cuts {@code node} from all others, both ways. */
     public FaultInForce isolate(ClusterNode node) {
-        return begin(new Effect.Partition(List.of(node.name()), others(node)));
+        return begin(new Effect.Partition(List.of(node.name()), otherNodeNames(node)));
     }
 
     /** Nothing that {@code from} sends arrives at {@code to}; what {@code to} sends arrives at {@code from}. */
@@ -50,17 +50,17 @@ public final class Network {
 
     /** As {@link #cut(ClusterNode, ClusterNode)}, from each of the first to each of the second. */
     public FaultInForce cut(Collection<ClusterNode> from, Collection<ClusterNode> to) {
-        return begin(new Effect.OneWay(new Links(names(from), names(to))));
+        return begin(new Effect.OneWay(new Links(namesOf(from), namesOf(to))));
     }
 
     /** Cuts two sides from each other, both ways, but for {@code via}, which reaches all and is reached by all. */
     public FaultInForce bridge(Collection<ClusterNode> left, ClusterNode via, Collection<ClusterNode> right) {
-        return begin(new Effect.Bridge(names(left), via.name(), names(right)));
+        return begin(new Effect.Bridge(namesOf(left), via.name(), namesOf(right)));
     }
 
     /** Each of {@code nodes} reaches only the one before and the one after it; the last is before the first. */
     public FaultInForce ring(List<ClusterNode> nodes) {
-        return begin(new Effect.Ring(names(nodes)));
+        return begin(new Effect.Ring(namesOf(nodes)));
     }
 
     /** All links, those of nodes to come included. */
@@ -69,8 +69,8 @@ public final class Network {
     }
 
     /** The link between two nodes, both ways. */
-    public NetworkLinks link(ClusterNode one, ClusterNode other) {
-        List<String> both = List.of(one.name(), other.name());
+    public NetworkLinks link(ClusterNode first, ClusterNode second) {
+        List<String> both = List.of(first.name(), second.name());
         return new NetworkLinks(this, new Links(both, both));
     }
 
@@ -81,12 +81,12 @@ public final class Network {
 
     /** All that {@code node} sends to the other nodes there are now. */
     public NetworkLinks from(ClusterNode node) {
-        return new NetworkLinks(this, new Links(List.of(node.name()), others(node)));
+        return new NetworkLinks(this, new Links(List.of(node.name()), otherNodeNames(node)));
     }
 
     /** All that {@code node} is sent by the other nodes there are now. */
     public NetworkLinks to(ClusterNode node) {
-        return new NetworkLinks(this, new Links(others(node), List.of(node.name())));
+        return new NetworkLinks(this, new Links(otherNodeNames(node), List.of(node.name())));
     }
 
     /**
@@ -95,15 +95,15 @@ public final class Network {
      * @throws IllegalArgumentException if it is none on links, takes no time, or names a node that does not exist
      */
     public FaultInForce begin(Effect effect) {
-        if (!DeclaredFaults.isOfLinks(effect.kind()) || effect.kind().isInstant()) {
-            throw new IllegalArgumentException("effect must be one on links that lasts, was " + effect);
+        if (!DeclaredFaults.isNetworkFault(effect.kind()) || effect.kind().isInstant()) {
+            throw new IllegalArgumentException("effect must be a lasting network fault, was " + effect);
         }
         return faults.begin(effect);
     }
 
     /** Breaks the TCP connections between the two: both ends see a reset. They may connect again at once. */
-    public void reset(ClusterNode one, ClusterNode other) {
-        faults.reset(new Effect.Reset(Links.of(one.name(), other.name())));
+    public void reset(ClusterNode first, ClusterNode second) {
+        faults.reset(new Effect.Reset(Links.of(first.name(), second.name())));
     }
 
     /** Ends all faults on links. */
@@ -113,8 +113,8 @@ public final class Network {
 
     /** The faults on links that are on now, in the order in which they began. */
     public List<FaultInForce> inForce() {
-        return faults.inForce().stream()
-                .filter(fault -> DeclaredFaults.isOfLinks(fault.effect().kind()))
+        return faults.activeHandles().stream()
+                .filter(fault -> DeclaredFaults.isNetworkFault(fault.effect().kind()))
                 .toList();
     }
 
@@ -123,13 +123,13 @@ public final class Network {
         return network.describe();
     }
 
-    private List<String> others(ClusterNode node) {
-        List<String> others = new ArrayList<>(faults.names());
+    private List<String> otherNodeNames(ClusterNode node) {
+        List<String> others = new ArrayList<>(faults.nodeNames());
         others.remove(node.name());
         return others;
     }
 
-    private static List<String> names(Collection<ClusterNode> nodes) {
+    private static List<String> namesOf(Collection<ClusterNode> nodes) {
         return nodes.stream().map(ClusterNode::name).toList();
     }
 

@@ -13,7 +13,7 @@ import java.time.Duration;
  * safe.
  */
 public final class NetworkLinks {
-    private static final long QUEUE_BYTES = 65_536;
+    private static final long DEFAULT_QUEUE_BYTES = 65_536;
 
     private final Network network;
     private final Links links;
@@ -39,23 +39,23 @@ public final class NetworkLinks {
     }
 
     /** Delays everything by this much, in each direction that is meant. */
-    public FaultInForce delay(Duration by) {
-        return delay(by, by);
+    public FaultInForce delay(Duration delay) {
+        return delay(delay, delay);
     }
 
     /** Delays each packet by a time drawn between the two, so that packets may overtake each other. */
-    public FaultInForce delay(Duration least, Duration most) {
-        return network.begin(new Effect.Delayed(Delay.between(least.toNanos(), most.toNanos()), links));
+    public FaultInForce delay(Duration min, Duration max) {
+        return network.begin(new Effect.Delayed(Delay.between(min.toNanos(), max.toNanos()), links));
     }
 
     /** Holds packets back by chance, 0 to below 1, for this long, so that those behind them overtake. */
-    public FaultInForce reordering(double probability, Duration by) {
-        return network.begin(new Effect.Reordered(new Reordering(probability, by.toNanos()), links));
+    public FaultInForce reordering(double probability, Duration delay) {
+        return network.begin(new Effect.Reordered(new Reordering(probability, delay.toNanos()), links));
     }
 
     /** Lets each direction carry so many bytes a second, at least 1, while 64 KiB may wait. */
     public FaultInForce bandwidth(long bytesPerSecond) {
-        return bandwidth(bytesPerSecond, QUEUE_BYTES);
+        return bandwidth(bytesPerSecond, DEFAULT_QUEUE_BYTES);
     }
 
     /** Lets each direction carry so many bytes a second, and so many bytes wait, both at least 1. */

@@ -10,21 +10,21 @@ import java.time.Duration;
 public final class NodeClock {
     private final String node;
     private final WallClock clock;
-    private final Recording recording;
+    private final TestRecorder recorder;
 
-    NodeClock(String node, WallClock clock, Recording recording) {
+    NodeClock(String node, WallClock clock, TestRecorder recorder) {
         this.node = node;
         this.clock = clock;
-        this.recording = recording;
+        this.recorder = recorder;
     }
 
     /** Sets it ahead by so much, or back if that is negative; jumps add up. Returns once the node reads the new time. */
-    public void jump(Duration by) {
-        recording.action("the clock of " + node + " jumps by " + by);
+    public void jump(Duration amount) {
+        recorder.recordAction("the clock of " + node + " jumps by " + amount);
         try {
-            clock.jump(by);
+            clock.jump(amount);
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
@@ -35,11 +35,11 @@ public final class NodeClock {
 
     /** Sets it right again. */
     public void reset() {
-        recording.action("the clock of " + node + " is set right");
+        recorder.recordAction("the clock of " + node + " is reset");
         try {
             clock.reset();
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 }

@@ -3,12 +3,12 @@ package dev.muster.testkit;
 import dev.muster.faults.Attachment;
 import dev.muster.faults.FaultKind;
 import dev.muster.runtime.Node;
-import dev.muster.testkit.network.Places;
+import dev.muster.testkit.network.NodeAttachments;
 import dev.muster.testkit.process.Conductor;
-import dev.muster.testkit.process.Equipment;
+import dev.muster.testkit.process.JvmLaunchSpec;
 import dev.muster.testkit.process.JvmProcess;
-import dev.muster.testkit.process.Launch;
-import dev.muster.testkit.process.Placement;
+import dev.muster.testkit.process.LaunchFeature;
+import dev.muster.testkit.process.ProcessEnvironment;
 import dev.muster.testkit.process.ProcessGoneException;
 import dev.muster.testkit.process.RemoteAction;
 import java.io.IOException;
@@ -31,22 +31,22 @@ final class NodeLauncher {
 
     private final ClusterSettings settings;
     private final Conductor conductor;
-    private final Places places;
-    private final Recording recording;
+    private final NodeAttachments attachments;
+    private final TestRecorder recorder;
     private final Map<String, JvmProcess<Node>> processes = new ConcurrentHashMap<>();
     /** Of the nodes for which the test has named one. */
     private final Map<String, Release> releases = new ConcurrentHashMap<>();
 
-    NodeLauncher(ClusterSettings settings, Conductor conductor, Places places, Recording recording) {
+    NodeLauncher(ClusterSettings settings, Conductor conductor, NodeAttachments attachments, TestRecorder recorder) {
         this.settings = settings;
         this.conductor = conductor;
-        this.places = places;
-        this.recording = recording;
+        this.attachments = attachments;
+        this.recorder = recorder;
     }
 
     /** From its next start on, the node runs that release. */
-    void release(String name, Release release) {
-        release.classes();
+    void setRelease(String name, Release release) {
+        release.overlay();
         releases.put(name, release);
     }
 
@@ -54,71 +54,73 @@ final class NodeLauncher {
         return releases.getOrDefault(name, settings.release());
     }
 
-    /** Starts a node that joins {@code members}, which are addresses, or forms the cluster; hands its JVM over once it is up. */
-    <R> R join(String name, Supplier<List<String>> members, Function<JvmProcess<Node>, R> owner) {
+    /** Starts a node that joins {@code memberAddresses}, which are addresses, or forms the cluster; hands its JVM over once it is up. */
+    <R> R join(String name, Supplier<List<String>> memberAddresses, Function<JvmProcess<Node>, R> wrapper) {
         if (settings.formation() == Formation.TOGETHER) {
             // It may wait for others that start at the same time: it must not keep their turn to start from them.
-            JvmProcess<Node> process = boot(name);
-            begin(process);
-            return owner.apply(process);
+            JvmProcess<Node> process = forkIdle(name);
+            startNodeIn(process);
+            return wrapper.apply(process);
         }
         List<String> seeds;
         synchronized (this) {
-            seeds = members.get();
+            seeds = memberAddresses.get();
             if (seeds.isEmpty()) {
                 // It forms the cluster. Whoever starts meanwhile waits here, or would form another.
-                return owner.apply(launch(name, List.of(places.of(name).address())));
+                return wrapper.apply(
+                        launch(name, List.of(attachments.getOrAttach(name).address())));
             }
         }
-        return owner.apply(launch(name, seeds));
+        return wrapper.apply(launch(name, seeds));
     }
 
     /** Forks a JVM and starts the node in it; returns once it is up. */
     private JvmProcess<Node> launch(String name, List<String> seeds) {
-        recording.action("start " + name + " of " + releaseOf(name));
+        recorder.recordAction("start " + name + " of " + releaseOf(name));
         try {
-            JvmProcess<Node> process = conductor.launch(fork(name), startOf(name, seeds));
-            up(process);
+            JvmProcess<Node> process = conductor.launch(buildLaunchSpec(name), buildNodeFactory(name, seeds));
+            onNodeUp(process);
             return process;
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot start " + name, failure);
+            throw new UncheckedIOException("Failed to start " + name, failure);
         }
     }
 
-    /** Forks a JVM that waits for {@link #begin}. */
-    JvmProcess<Node> boot(String name) {
+    /** Forks a JVM that waits for {@link #startNodeIn}. */
+    JvmProcess<Node> forkIdle(String name) {
         try {
-            return conductor.boot(fork(name));
+            return conductor.forkIdle(buildLaunchSpec(name));
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot fork " + name, failure);
+            throw new UncheckedIOException("Failed to fork " + name, failure);
         }
     }
 
     /** Starts the node in a JVM that waits, with the first nodes as seeds; returns once it is up. */
-    void begin(JvmProcess<Node> process) {
-        List<String> seeds =
-                settings.names().stream().map(each -> places.of(each).address()).toList();
-        recording.action("start " + process.name() + " of " + releaseOf(process.name()));
+    void startNodeIn(JvmProcess<Node> process) {
+        List<String> seeds = settings.initialNodeNames().stream()
+                .map(each -> attachments.getOrAttach(each).address())
+                .toList();
+        recorder.recordAction("start " + process.name() + " of " + releaseOf(process.name()));
         try {
-            process.start(startOf(process.name(), seeds));
-            up(process);
+            process.start(buildNodeFactory(process.name(), seeds));
+            onNodeUp(process);
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
-    private void up(JvmProcess<Node> process) {
-        recording.action(process.name() + " is up, pid " + process.pid());
+    private void onNodeUp(JvmProcess<Node> process) {
+        recorder.recordAction(process.name() + " is up, pid " + process.pid());
         processes.put(process.name(), process);
-        places.callable(process.name());
+        attachments.onNodeCallable(process.name());
     }
 
     /** Runs {@code action} in the present JVM of the node, if it still runs. */
-    void run(String name, RemoteAction<Node> action) {
+    void runOnNode(String name, RemoteAction<Node> action) {
         JvmProcess<Node> process = processes.get(name);
         if (process == null) {
             throw new IllegalArgumentException("name must be that of a node that has started, was " + name);
@@ -133,42 +135,43 @@ final class NodeLauncher {
         } catch (ProcessGoneException ended) {
             // it sends and receives nothing, and is told what holds when it starts again
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
     }
 
-    private Launch fork(String name) {
-        Launch launch = Launch.of(name, logOf(name))
-                .withFlags(flags(name))
-                .withOverlay(releaseOf(name).classes())
-                .withPlacement(new Placement(places.of(name).commandPrefix(), Map.of()));
-        if (settings.faults().has(FaultKind.CLOCK)) {
-            launch = launch.withEquipment(Equipment.CLOCK);
+    private JvmLaunchSpec buildLaunchSpec(String name) {
+        JvmLaunchSpec launch = JvmLaunchSpec.of(name, logFileOf(name))
+                .withFlags(jvmFlags(name))
+                .withOverlay(releaseOf(name).overlay())
+                .withProcessEnvironment(
+                        new ProcessEnvironment(attachments.getOrAttach(name).commandPrefix(), Map.of()));
+        if (settings.faults().contains(FaultKind.CLOCK)) {
+            launch = launch.withFeatures(LaunchFeature.CLOCK);
         }
-        return recording.listening(name, launch);
+        return recorder.withListeners(name, launch);
     }
 
-    private NodeStart startOf(String name, List<String> seeds) {
-        Attachment place = places.of(name);
-        return new NodeStart(
+    private TestNodeFactory buildNodeFactory(String name, List<String> seeds) {
+        Attachment attachment = attachments.getOrAttach(name);
+        return new TestNodeFactory(
                 name,
-                place.host(),
-                place.port(),
+                attachment.host(),
+                attachment.port(),
                 seeds,
                 JOIN_TIMEOUT,
-                settings.data().toString(),
-                releaseOf(name).served(settings.entities()),
+                settings.dataDirectory().toString(),
+                releaseOf(name).hostedEntityTypes(settings.entities()),
                 settings.setup());
     }
 
-    private List<String> flags(String name) {
-        List<String> flags = new ArrayList<>(Logging.flags());
-        flags.addAll(places.flags(name));
+    private List<String> jvmFlags(String name) {
+        List<String> flags = new ArrayList<>(NodeLogging.jvmFlags());
+        flags.addAll(attachments.jvmFlags(name));
         flags.addAll(settings.jvmFlags());
         return flags;
     }
 
-    private Path logOf(String name) {
-        return settings.folder().resolve(name + ".log");
+    private Path logFileOf(String name) {
+        return settings.directory().resolve(name + ".log");
     }
 }

@@ -23,23 +23,23 @@ public final class PlanRun implements AutoCloseable {
 
     private final FaultPlan plan;
     private final ClusterFaults faults;
-    private final NodeFaults nodes;
+    private final NodeFaultExecutor nodeFaults;
     private final PlanSchedule schedule;
-    private final TreeMap<Integer, FaultInForce> inForce = new TreeMap<>();
+    private final TreeMap<Integer, FaultInForce> activeByIndex = new TreeMap<>();
     private final List<RuntimeException> failures = new ArrayList<>();
     private final long beginNanos = System.nanoTime();
-    private final Thread thread = new Thread(this::carryOut, "muster-testkit-plan");
+    private final Thread thread = new Thread(this::executeSchedule, "muster-testkit-plan");
     private boolean isStopped;
 
-    PlanRun(FaultPlan plan, ClusterFaults faults, NodeFaults nodes) {
+    PlanRun(FaultPlan plan, ClusterFaults faults, NodeFaultExecutor nodeFaults) {
         this.plan = plan;
         this.faults = faults;
-        this.nodes = nodes;
+        this.nodeFaults = nodeFaults;
         this.schedule = new PlanSchedule(plan);
         thread.setDaemon(true);
     }
 
-    PlanRun begin() {
+    PlanRun start() {
         thread.start();
         return this;
     }
@@ -62,24 +62,26 @@ public final class PlanRun implements AutoCloseable {
      * @throws AssertionError if that takes a minute and a half longer than the plan says
      */
     public void await() {
-        join();
-        awaitNodes();
+        awaitPlanThread();
+        awaitNodeFaults();
     }
 
-    private void join() {
-        Duration patience = Debugging.patience(Duration.ofNanos(plan.endNanos()).plus(GRACE));
+    private void awaitPlanThread() {
+        Duration timeout =
+                Debugging.effectiveTimeout(Duration.ofNanos(plan.endNanos()).plus(GRACE));
         try {
-            thread.join(patience.toMillis());
+            thread.join(timeout.toMillis());
         } catch (InterruptedException interrupted) {
-            throw Interruption.of(interrupted);
+            throw Interruptions.toUnchecked(interrupted);
         }
         if (thread.isAlive()) {
-            throw new AssertionError("the plan was not over " + GRACE.toSeconds() + " s after its end");
+            throw new AssertionError(
+                    "The fault plan was still running " + GRACE.toSeconds() + " s after its scheduled end");
         }
     }
 
-    private void awaitNodes() {
-        nodes.await(GRACE);
+    private void awaitNodeFaults() {
+        nodeFaults.await(GRACE);
         synchronized (this) {
             if (!failures.isEmpty()) {
                 throw failures.get(0);
@@ -90,14 +92,14 @@ public final class PlanRun implements AutoCloseable {
     /** Ends all its faults now, those that last forever as well, and begins no other; waits as {@link #await} does. */
     public void stop() {
         abandon();
-        join();
-        List<FaultInForce> left;
+        awaitPlanThread();
+        List<FaultInForce> remaining;
         synchronized (this) {
-            left = List.copyOf(inForce.values());
-            inForce.clear();
+            remaining = List.copyOf(activeByIndex.values());
+            activeByIndex.clear();
         }
-        left.forEach(FaultInForce::heal);
-        awaitNodes();
+        remaining.forEach(FaultInForce::heal);
+        awaitNodeFaults();
     }
 
     /** Begins and ends nothing more; does not wait. */
@@ -112,35 +114,35 @@ public final class PlanRun implements AutoCloseable {
         stop();
     }
 
-    private void carryOut() {
-        while (awaitNext()) {
-            schedule.due(System.nanoTime() - beginNanos).forEach(this::perform);
+    private void executeSchedule() {
+        while (awaitNextStep()) {
+            schedule.due(System.nanoTime() - beginNanos).forEach(this::executeStep);
         }
     }
 
     /** Whether a step is due; waits for it. */
-    private synchronized boolean awaitNext() {
+    private synchronized boolean awaitNextStep() {
         OptionalLong next = schedule.nextNanos();
         while (!isStopped && next.isPresent()) {
-            long leftNanos = beginNanos + next.getAsLong() - System.nanoTime();
-            if (leftNanos <= 0) {
+            long remainingNanos = beginNanos + next.getAsLong() - System.nanoTime();
+            if (remainingNanos <= 0) {
                 return true;
             }
             try {
-                TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
-            } catch (InterruptedException ending) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+            } catch (InterruptedException interrupted) {
                 return false;
             }
         }
         return false;
     }
 
-    private void perform(Step step) {
+    private void executeStep(Step step) {
         try {
             if (step.moment() == Moment.BEGIN) {
-                begin(step.index(), step.fault().effect());
+                beginFault(step.index(), step.fault().effect());
             } else {
-                end(step.index());
+                endFault(step.index());
             }
         } catch (RuntimeException failure) {
             synchronized (this) {
@@ -149,26 +151,26 @@ public final class PlanRun implements AutoCloseable {
         }
     }
 
-    private void begin(int index, Effect effect) {
+    private void beginFault(int index, Effect effect) {
         if (effect instanceof Effect.Restart restart) {
-            nodes.restart(restart.name());
+            nodeFaults.restart(restart.name());
         } else if (effect instanceof Effect.Reset reset) {
             faults.reset(reset);
         } else {
-            FaultInForce begun = faults.begin(effect);
+            FaultInForce fault = faults.begin(effect);
             synchronized (this) {
-                inForce.put(index, begun);
+                activeByIndex.put(index, fault);
             }
         }
     }
 
-    private void end(int index) {
-        FaultInForce begun;
+    private void endFault(int index) {
+        FaultInForce fault;
         synchronized (this) {
-            begun = inForce.remove(index);
+            fault = activeByIndex.remove(index);
         }
-        if (begun != null) {
-            begun.heal();
+        if (fault != null) {
+            fault.heal();
         }
     }
 

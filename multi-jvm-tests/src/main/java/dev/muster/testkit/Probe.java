@@ -1,6 +1,6 @@
 package dev.muster.testkit;
 
-import dev.muster.testkit.control.Pushed;
+import dev.muster.testkit.control.EventPusher;
 import dev.muster.testkit.control.RefusedCallException;
 import java.io.Serializable;
 
@@ -18,6 +18,6 @@ public final class Probe {
      * @throws RefusedCallException if it cannot be serialized, or is too large; says what
      */
     public static void push(Serializable value) {
-        Pushed.event(value);
+        EventPusher.push(value);
     }
 }

@@ -5,7 +5,7 @@ import dev.muster.membership.Membership;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
-import dev.muster.testkit.classpath.Overlay;
+import dev.muster.testkit.classpath.ClassPathOverlay;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,17 +31,17 @@ import java.util.stream.Collectors;
  */
 public final class Release {
     /** A class of each module that nodes consist of. */
-    private static final List<Class<?>> MUSTER =
+    private static final List<Class<?>> MUSTER_MODULE_MARKERS =
             List.of(Node.class, Entity.class, Membership.class, Counters.class, EventOffset.class);
 
     private static final Release PRESENT = new Release(List.of());
     /** Sources are compiled once in a run, not once in each test. */
-    private static final Map<List<Path>, Overlay> OVERLAYS = new ConcurrentHashMap<>();
+    private static final Map<List<Path>, ClassPathOverlay> OVERLAYS = new ConcurrentHashMap<>();
 
-    private final List<Path> places;
+    private final List<Path> paths;
 
-    private Release(List<Path> places) {
-        this.places = places;
+    private Release(List<Path> paths) {
+        this.paths = paths;
     }
 
     /** What the test itself was built with. */
@@ -58,12 +58,13 @@ public final class Release {
      * @throws IllegalArgumentException if nothing is there
      */
     public static Release of(Path... classPath) {
-        List<Path> places =
-                Arrays.stream(classPath).map(Folders.module()::resolve).toList();
-        places.stream().filter(place -> !Files.exists(place)).findFirst().ifPresent(missing -> {
-            throw new IllegalArgumentException("a release must be a jar or a folder, but nothing is at " + missing);
+        List<Path> paths = Arrays.stream(classPath)
+                .map(TestDirectories.moduleDirectory()::resolve)
+                .toList();
+        paths.stream().filter(path -> !Files.exists(path)).findFirst().ifPresent(missing -> {
+            throw new IllegalArgumentException("a release must be a jar or a directory, but nothing is at " + missing);
         });
-        return places.isEmpty() ? PRESENT : new Release(places);
+        return paths.isEmpty() ? PRESENT : new Release(paths);
     }
 
     /**
@@ -71,37 +72,40 @@ public final class Release {
      *
      * @throws IllegalArgumentException if they do not compile
      */
-    Overlay classes() {
-        return places.isEmpty() ? Overlay.NONE : OVERLAYS.computeIfAbsent(places, Release::find);
+    ClassPathOverlay overlay() {
+        return paths.isEmpty() ? ClassPathOverlay.NONE : OVERLAYS.computeIfAbsent(paths, Release::buildOverlay);
     }
 
-    private static Overlay find(List<Path> places) {
+    private static ClassPathOverlay buildOverlay(List<Path> paths) {
         try {
-            Overlay found = Overlay.of(places, ClusterRehearsal.CACHE);
-            return found.has(Node.class) ? found.insteadOf(MUSTER) : found;
+            ClassPathOverlay found = ClassPathOverlay.of(paths, ClusterWarmup.CACHE_DIRECTORY);
+            return found.containsClass(Node.class) ? found.replacing(MUSTER_MODULE_MARKERS) : found;
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot read the release at " + places, failure);
+            throw new UncheckedIOException("Failed to read the release at " + paths, failure);
         }
     }
 
     /** Those of these types that its nodes serve. */
-    List<Class<? extends Entity<?>>> served(List<Class<? extends Entity<?>>> types) {
-        List<Class<? extends Entity<?>>> own = types.stream().filter(this::has).toList();
-        return own.isEmpty() ? types : own;
+    List<Class<? extends Entity<?>>> hostedEntityTypes(List<Class<? extends Entity<?>>> types) {
+        List<Class<? extends Entity<?>>> contained =
+                types.stream().filter(this::containsClass).toList();
+        return contained.isEmpty() ? types : contained;
     }
 
-    private boolean has(Class<?> type) {
+    private boolean containsClass(Class<?> type) {
         try {
-            return classes().has(type);
+            return overlay().containsClass(type);
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot read " + this, failure);
+            throw new UncheckedIOException("Failed to read " + this, failure);
         }
     }
 
     @Override
     public String toString() {
-        return places.isEmpty()
+        return paths.isEmpty()
                 ? "the present release"
-                : places.stream().map(Folders::relative).collect(Collectors.joining(", ", "release ", ""));
+                : paths.stream()
+                        .map(TestDirectories::relativeToModule)
+                        .collect(Collectors.joining(", ", "release ", ""));
     }
 }

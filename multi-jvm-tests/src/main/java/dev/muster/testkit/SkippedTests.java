@@ -27,10 +27,10 @@ public final class SkippedTests implements TestExecutionListener {
     }
 
     private static void print(TestIdentifier test, String reason) {
-        System.err.println(name(test) + " was skipped: " + reason);
+        System.err.println(displayName(test) + " was skipped: " + reason);
     }
 
-    private static String name(TestIdentifier test) {
+    private static String displayName(TestIdentifier test) {
         return test.getSource()
                 .map(source -> {
                     if (source instanceof MethodSource method) {

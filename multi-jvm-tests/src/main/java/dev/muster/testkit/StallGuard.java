@@ -24,32 +24,34 @@ final class StallGuard {
      * Runs {@code work} and then checks for a stall. If there was one, throws what {@code policy} demands, whatever the
      * outcome of the work. Work that aborted itself, for example because the host lacks a capability, stays aborted.
      */
-    static <T> T guard(Invocation<T> work, Supplier<Optional<Stall>> disturbance, Policy policy) throws Throwable {
+    static <T> T guard(Invocation<T> work, Supplier<Optional<Stall>> stallSupplier, Policy policy) throws Throwable {
         T result;
         try {
             result = work.proceed();
         } catch (TestAbortedException aborted) {
             throw aborted;
         } catch (Throwable failure) {
-            throw disturbance
+            throw stallSupplier
                     .get()
-                    .map(stall -> disturbed(stall, failure, policy))
+                    .map(stall -> stallException(stall, failure, policy))
                     .orElse(failure);
         }
-        Optional<Stall> stall = disturbance.get();
+        Optional<Stall> stall = stallSupplier.get();
         if (stall.isPresent()) {
-            throw disturbed(stall.orElseThrow(), null, policy);
+            throw stallException(stall.orElseThrow(), null, policy);
         }
         return result;
     }
 
-    private static Throwable disturbed(Stall stall, @Nullable Throwable failure, Policy policy) {
+    private static Throwable stallException(Stall stall, @Nullable Throwable failure, Policy policy) {
         String message = String.format(
                 Locale.ROOT,
                 "host stalled %.1f s (%s), so that %s",
                 stall.length().toMillis() / 1e3,
                 stall.source(),
-                failure == null ? "its success says nothing" : "this failure says nothing: " + failure.getMessage());
+                failure == null
+                        ? "its success is inconclusive"
+                        : "this failure is inconclusive: " + failure.getMessage());
         return policy == Policy.FAIL
                 ? new AssertionError(message, failure)
                 : new TestAbortedException(message, failure);

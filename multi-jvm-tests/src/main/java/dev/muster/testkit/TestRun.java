@@ -19,18 +19,18 @@ import org.opentest4j.TestAbortedException;
 
 /** One run of a test method: its cluster, started when it is asked for, and what else it may have. Used by one thread. */
 final class TestRun {
-    private final RunSpec spec;
+    private final TestRunSpec spec;
     private final History history = new History(System::nanoTime);
     private @Nullable Cluster cluster;
     private @Nullable Stall stall;
     private @Nullable Throwable failure;
     private boolean isFinished;
 
-    TestRun(RunSpec spec) {
+    TestRun(TestRunSpec spec) {
         this.spec = spec;
     }
 
-    RunSpec spec() {
+    TestRunSpec spec() {
         return spec;
     }
 
@@ -52,64 +52,65 @@ final class TestRun {
      *
      * @throws TestAbortedException if this machine has no network that can do what the test declares
      */
-    Cluster cluster() {
+    Cluster getOrStartCluster() {
         Cluster started = cluster;
         if (started != null) {
             return started;
         }
         if (isFinished) {
-            throw new IllegalStateException("the test is over, and so is its cluster");
+            throw new IllegalStateException("The test has finished and its cluster is closed");
         }
         return start();
     }
 
     private Cluster start() {
         long beginNanos = System.nanoTime();
-        ThisMachine machine = new ThisMachine(spec.settings().seed());
-        FaultyNetwork network = network(machine);
+        LocalNetworkProvider networkProvider =
+                new LocalNetworkProvider(spec.settings().seed());
+        FaultyNetwork network = openNetwork(networkProvider);
         try {
-            ClusterParts parts = ClusterParts.open(spec.settings(), history, network);
+            ClusterResources resources = ClusterResources.open(spec.settings(), history, network);
             if (spec.plan() != null) {
-                Files.writeString(FailureReport.plan(spec), plan().print());
+                Files.writeString(FailureReport.planFile(spec), plan().print());
             }
-            Cluster made = new Cluster(parts);
-            cluster = made;
-            machine.cluster(made);
-            made.startFirst();
-            System.out.println(headline(made, Duration.ofNanos(System.nanoTime() - beginNanos)));
-            return made;
+            Cluster newCluster = new Cluster(resources);
+            cluster = newCluster;
+            networkProvider.setCluster(newCluster);
+            newCluster.startInitialNodes();
+            System.out.println(summaryLine(newCluster, Duration.ofNanos(System.nanoTime() - beginNanos)));
+            return newCluster;
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot set up " + spec.settings().title(), failure);
+            throw new UncheckedIOException("Failed to set up " + spec.settings().title(), failure);
         }
     }
 
-    private @Nullable FaultyNetwork network(ThisMachine machine) {
-        Set<FaultKind> kinds = spec.settings().faults().ofLinks();
+    private @Nullable FaultyNetwork openNetwork(LocalNetworkProvider networkProvider) {
+        Set<FaultKind> kinds = spec.settings().faults().networkKinds();
         if (kinds.isEmpty()) {
             return null;
         }
-        NetworkChoice choice = NetworkChoice.of(spec.modes(), kinds, machine);
-        if (choice instanceof NetworkChoice.Nothing nothing) {
-            throw new TestAbortedException(nothing.sentence(kinds));
+        NetworkChoice choice = NetworkChoice.select(spec.modes(), kinds, networkProvider);
+        if (choice instanceof NetworkChoice.Unavailable unavailable) {
+            throw new TestAbortedException(unavailable.message(kinds));
         }
-        return ((NetworkChoice.Chosen) choice).network();
+        return ((NetworkChoice.Selected) choice).network();
     }
 
     /** Such as {@code CounterIT.x: 3 nodes, network namespaces, up in 2.9 s, 4.1 CPU-s, seed 42}. */
-    private String headline(Cluster started, Duration time) {
-        FaultyNetwork network = started.parts().network();
+    private String summaryLine(Cluster started, Duration startupTime) {
+        FaultyNetwork network = started.resources().network();
         return String.format(
                 Locale.ROOT,
                 "%s: %d nodes, %s, up in %.1f s%s, seed %d",
                 spec.settings().title(),
                 started.nodes().size(),
                 network == null ? "plain loopback" : NetworkChoice.describe(network.mode()),
-                time.toMillis() / 1000.0,
-                cpuTime(started),
+                startupTime.toMillis() / 1000.0,
+                formatCpuTime(started),
                 spec.settings().seed());
     }
 
-    private static String cpuTime(Cluster started) {
+    private static String formatCpuTime(Cluster started) {
         long millis = started.nodes().stream()
                 .mapToLong(node -> node.cpuTime().toMillis())
                 .sum();
@@ -121,14 +122,14 @@ final class TestRun {
      *
      * @throws AssertionError that says how one did
      */
-    void requireNoneLost() {
+    void requireNoUnexpectedExit() {
         if (cluster != null) {
-            cluster.requireNoneLost();
+            cluster.requireNoUnexpectedExit();
         }
     }
 
     /** The test has failed; what comes first is reported. */
-    void failed(Throwable thrown) {
+    void recordFailure(Throwable thrown) {
         if (failure == null) {
             failure = thrown;
         }
@@ -140,22 +141,23 @@ final class TestRun {
     }
 
     /** The stall of this machine that makes the run say nothing, if there was one. */
-    Optional<Stall> disturbance() {
+    Optional<Stall> invalidatingStall() {
         Cluster started = cluster;
-        if (stall == null && started != null && !isFinished && !Debugging.isOn()) {
-            stall = started.parts()
-                    .worstStall()
-                    .filter(worst -> worst.length().compareTo(spec.stallBound()) >= 0)
+        if (stall == null && started != null && !isFinished && !Debugging.isActive()) {
+            stall = started.resources()
+                    .longestStall()
+                    .filter(longest -> longest.length().compareTo(spec.stallBound()) >= 0)
                     .orElse(null);
         }
         return Optional.ofNullable(stall);
     }
 
     /** The command that runs it again. */
-    String command() {
+    String rerunCommand() {
         Cluster started = cluster;
-        return FailureReport.command(
-                spec, Optional.ofNullable(started).map(begun -> begun.parts().network()));
+        return FailureReport.rerunCommand(
+                spec,
+                Optional.ofNullable(started).map(begun -> begun.resources().network()));
     }
 
     /** Ends the cluster; writes and prints what is known of a failure before. */

@@ -42,10 +42,10 @@ public record View(List<Seen> members) implements Serializable {
     }
 
     static View of(Membership membership) {
-        return new View(membership.members().stream().map(View::seen).toList());
+        return new View(membership.members().stream().map(View::toSeen).toList());
     }
 
-    private static Seen seen(Member member) {
+    private static Seen toSeen(Member member) {
         Reach reach = member.isReachable() ? Reach.REACHABLE : Reach.UNREACHABLE;
         return new Seen(member.node().address(), member.node().toString(), member.status(), reach);
     }
@@ -57,16 +57,16 @@ public record View(List<Seen> members) implements Serializable {
 
     /** Whether the members are these and no others, all of them up and reachable. */
     public boolean isExactly(Collection<ClusterNode> upAndReachable) {
-        return lines().stream().sorted().toList().equals(linesOf(upAndReachable));
+        return lines().stream().sorted().toList().equals(expectedLines(upAndReachable));
     }
 
     /** What {@link #lines} are, sorted, when all of {@code nodes} are up and reachable and nobody else is a member. */
-    static List<String> linesOf(Collection<ClusterNode> nodes) {
+    static List<String> expectedLines(Collection<ClusterNode> nodes) {
         return nodes.stream().map(node -> node.address() + " UP").sorted().toList();
     }
 
     /** Whether the view of each observer {@link #isExactly is exactly} these members. */
-    static boolean seeExactly(Collection<ClusterNode> observers, Collection<ClusterNode> members) {
+    static boolean allSeeExactly(Collection<ClusterNode> observers, Collection<ClusterNode> members) {
         return observers.stream()
                 .allMatch(node ->
                         node.view().filter(view -> view.isExactly(members)).isPresent());

@@ -73,7 +73,7 @@ class ApiTest {
         "test-support/faults, faults",
         "multi-jvm-tests, testkit"
     })
-    void what_programs_may_use_stays_as_it_is(String module, String name) throws IOException {
+    void public_api_matches_api_txt(String module, String name) throws IOException {
         Path file = Path.of("..", module, "api.txt");
         List<String> promised = Files.readAllLines(file);
         List<String> present = API.stream()
@@ -92,7 +92,7 @@ class ApiTest {
     }
 
     @Test
-    void a_signature_that_changes_is_another_line() {
+    void a_changed_signature_produces_a_different_line() {
         assertThat(API)
                 .contains(
                         "dev.muster.membership.NodeId: final record dev.muster.membership.NodeId",

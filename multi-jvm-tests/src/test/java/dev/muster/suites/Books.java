@@ -21,7 +21,7 @@ final class Books {
     private static final int ACCOUNTS = 100;
     private static final int ONE_IS_REFUSED_OF = 20;
     private static final int AT_ONCE = 500;
-    private static final int MOST_FAULTS = 20;
+    private static final int MAX_FAULTS = 20;
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private Books() {}
@@ -55,7 +55,7 @@ final class Books {
         Map<Integer, List<String>> legs = legs(node); // first, as a workflow that is asked comes into memory
         Map<Integer, Phase> phases = phases(node, begun);
         List<String> faults = new ArrayList<>();
-        for (int id = 0; id < begun && faults.size() < MOST_FAULTS; id++) {
+        for (int id = 0; id < begun && faults.size() < MAX_FAULTS; id++) {
             Transfer.Plan plan = plan(id);
             boolean isRefused = plan.to().equals(Account.CLOSED);
             List<String> found =

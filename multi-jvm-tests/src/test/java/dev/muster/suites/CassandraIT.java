@@ -2,8 +2,8 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.cassandra.BuildServer;
-import dev.muster.cassandra.Relay;
+import dev.muster.cassandra.CassandraProxy;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -20,22 +20,22 @@ import org.junit.jupiter.api.Test;
 
 /** Entities whose events are in Cassandra, when their processes end or stand still while they write, and when the store does. */
 class CassandraIT {
-    private static BuildServer server;
-    private static Relay relay;
+    private static SharedCassandraServer server;
+    private static CassandraProxy proxy;
 
     @BeforeAll
     static void start() throws IOException, InterruptedException, SQLException {
         OnCassandra.requireServer();
         Views.clear("cassandra");
-        server = BuildServer.find();
-        relay = new Relay(server.address());
-        OnCassandra.reachedAt(relay.address());
+        server = SharedCassandraServer.findOrStart();
+        proxy = new CassandraProxy(server.address());
+        OnCassandra.reachedAt(proxy.address());
     }
 
     @AfterAll
     static void stop() throws IOException {
-        if (relay != null) {
-            relay.close();
+        if (proxy != null) {
+            proxy.close();
         }
     }
 
@@ -51,7 +51,7 @@ class CassandraIT {
                 Downing.LATE,
                 Downing.PATIENT
             })
-    void nothing_acknowledged_is_lost_when_a_node_is_killed_while_it_writes(Cluster cluster, History history) {
+    void no_acknowledged_write_is_lost_when_a_writing_node_is_killed(Cluster cluster, History history) {
         cluster.awaitAllUp();
         List<ClusterNode> others = cluster.nodes("n1", "n2");
         try (Load load = Load.begin(history, cluster.nodes())) {
@@ -72,8 +72,7 @@ class CassandraIT {
             entities = Ledger.class,
             setup = OnCassandra.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=paused"})
-    void one_that_stands_still_while_it_writes_and_wakes_after_its_replacement_does_no_harm(
-            Cluster cluster, History history) {
+    void a_writer_that_resumes_after_being_replaced_does_no_harm(Cluster cluster, History history) {
         cluster.awaitAllUp();
         ClusterNode third = cluster.node("n3");
         List<ClusterNode> others = cluster.nodes("n1", "n2");
@@ -97,10 +96,10 @@ class CassandraIT {
             entities = Ledger.class,
             setup = OnCassandra.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=stale"})
-    void a_write_that_slept_through_a_takeover_is_refused_and_its_caller_told(Cluster cluster) {
+    void a_write_paused_across_a_takeover_is_rejected_and_its_caller_notified(Cluster cluster) {
         StoreFaultsIT.requireStaleWriteRefused(cluster, owner -> {
-            CountDownLatch release = relay.holdRequest();
-            return new StoreFaultsIT.Obstacle(relay::isHolding, () -> {}, release::countDown);
+            CountDownLatch release = proxy.holdRequest();
+            return new StoreFaultsIT.Obstacle(proxy::isHolding, () -> {}, release::countDown);
         });
     }
 
@@ -117,7 +116,7 @@ class CassandraIT {
                 Downing.LATE,
                 Downing.PATIENT
             })
-    void views_are_right_when_the_nodes_that_make_them_are_killed(Cluster cluster) {
+    void projections_are_correct_after_their_nodes_are_killed(Cluster cluster) {
         ConsumersIT.requireRightViewsAfterRandomKills(cluster, 4);
     }
 
@@ -128,7 +127,7 @@ class CassandraIT {
             entities = Ledger.class,
             setup = OnCassandra.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=contested"})
-    void of_two_owners_each_knows_what_it_has_stored(Cluster cluster) {
+    void each_of_two_owners_reports_accurately_what_it_stored(Cluster cluster) {
         TwoOwnersIT.requireOneOwnerAtATime(cluster);
     }
 
@@ -139,8 +138,8 @@ class CassandraIT {
             entities = Ledger.class,
             setup = OnCassandra.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=down"})
-    void a_store_that_stands_still_for_half_a_minute_leaves_the_cluster_whole_and_is_used_again(
-            Cluster cluster, History history) throws Exception {
+    void cluster_survives_a_30_second_store_pause_and_resumes_using_the_store(Cluster cluster, History history)
+            throws Exception {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 200);

@@ -38,7 +38,7 @@ class CassandraRingIT {
     }
 
     @Test
-    void a_folder_reopens_with_other_settings_but_not_with_another_size() throws Exception {
+    void a_directory_reopens_with_other_settings_but_not_with_another_ring_size() throws Exception {
         OnCassandra.requireServer();
         CassandraRing.start(folder, CassandraRing.Options.of(2)).close();
         CassandraRing.Options changed =

@@ -3,7 +3,7 @@ package dev.muster.suites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.datastax.oss.driver.api.core.CqlSession;
-import dev.muster.cassandra.BuildServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
@@ -22,7 +22,7 @@ class CassandraRollsIT {
     @BeforeAll
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
-        OnCassandra.reachedAt(BuildServer.find().address());
+        OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         FormerMuster.unpack(FormerMuster.OLDEST);
         FormerMuster.unpack(FormerMuster.LATEST);
     }
@@ -39,7 +39,7 @@ class CassandraRollsIT {
                 Downing.LATE,
                 Downing.PATIENT
             })
-    void the_present_muster_takes_over_what_the_former_one_stored_and_gives_it_back(Cluster cluster, History history) {
+    void data_survives_an_upgrade_from_the_former_muster_release_and_a_rollback(Cluster cluster, History history) {
         new MusterRollsIT().requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
     }
 
@@ -88,7 +88,7 @@ class CassandraRollsIT {
                 Downing.LATE,
                 Downing.PATIENT
             })
-    void every_request_is_answered_rightly_while_a_release_comes_goes_and_comes_again(Cluster cluster) {
+    void replies_stay_correct_during_a_rollout_a_rollback_and_a_second_rollout(Cluster cluster) {
         new ReleaseRollsIT().requireRightAnswers(cluster);
     }
 
@@ -99,7 +99,7 @@ class CassandraRollsIT {
             entities = {Cart.class, Ledger.class, Wishes.class},
             setup = OnCassandra.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=together"})
-    void of_nodes_that_start_at_the_same_moment_one_writes_the_contract_and_all_serve(Cluster cluster) {
+    void one_of_several_simultaneously_starting_nodes_writes_the_contract_and_all_serve(Cluster cluster) {
         cluster.awaitAllUp();
         for (ClusterNode node : cluster.nodes()) {
             String cart = node.name();

@@ -3,7 +3,7 @@ package dev.muster.suites;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.datastax.oss.driver.api.core.CqlSession;
-import dev.muster.cassandra.BuildServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
@@ -58,11 +58,11 @@ class CassandraStartChecksIT {
     @BeforeAll
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
-        OnCassandra.reachedAt(BuildServer.find().address());
+        OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
     }
 
     @Test
-    void a_start_that_would_strand_stored_data_is_refused() {
+    void a_start_that_would_strand_stored_data_is_rejected() {
         try (Node node = both(8).start()) {
             node.entity(Approval.class, "a").await(Approval.start(new Approval.Plan()));
             for (int id = 0; id < 20; id++) {

@@ -3,7 +3,7 @@ package dev.muster.suites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.cassandra.BuildServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
@@ -41,7 +41,7 @@ class CassandraUpgradeIT {
     @BeforeAll
     static void prepare() throws IOException, InterruptedException, SQLException {
         OnCassandra.requireServer();
-        OnCassandra.reachedAt(BuildServer.find().address());
+        OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         FormerMuster.unpack(FormerMuster.OLDEST);
         FormerMuster.unpack(FormerMuster.LATEST);
         Views.clear("cassandra_rolled", "cassandra_killed");
@@ -60,7 +60,7 @@ class CassandraUpgradeIT {
             setup = Ledgers.class,
             release = FormerMuster.OLDEST,
             jvmFlags = KEYSPACE + "from_oldest")
-    void a_keyspace_of_the_oldest_release_opens_whole(Cluster cluster) throws IOException {
+    void reads_all_data_in_a_keyspace_of_the_oldest_release(Cluster cluster) throws IOException {
         requireOpensWhole(cluster);
     }
 
@@ -71,7 +71,7 @@ class CassandraUpgradeIT {
             setup = Ledgers.class,
             release = FormerMuster.LATEST,
             jvmFlags = KEYSPACE + "from_latest")
-    void a_keyspace_of_the_latest_former_release_opens_whole(Cluster cluster) throws IOException {
+    void reads_all_data_in_a_keyspace_of_the_latest_former_release(Cluster cluster) throws IOException {
         requireOpensWhole(cluster);
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
         jvmFlags = {Downing.LATE, Downing.PATIENT})
 class ClusterFormsIT {
     @Test
-    void nodes_form_one_cluster_that_grows_shrinks_and_takes_back_a_killed_node(Cluster cluster) {
+    void nodes_form_one_cluster_that_grows_shrinks_and_readmits_a_killed_node(Cluster cluster) {
         cluster.awaitAllUp();
         assertThat(cluster.nodes()).extracting(ClusterNode::name).containsExactly("n1", "n2", "n3");
         assertThat(cluster.nodes())

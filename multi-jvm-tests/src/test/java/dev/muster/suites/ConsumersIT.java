@@ -28,7 +28,7 @@ class ConsumersIT {
     @Test
     @Tag("slow")
     @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=few")
-    void views_are_right_when_the_nodes_that_make_them_are_killed(Cluster cluster) {
+    void projections_are_correct_after_their_nodes_are_killed(Cluster cluster) {
         TransfersIT.requireRightBalances(cluster, 1);
 
         awaitRightViews(cluster);
@@ -37,7 +37,7 @@ class ConsumersIT {
     @Test
     @Tag("chaos")
     @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=many")
-    void views_are_right_however_often_they_are_killed(Cluster cluster) {
+    void projections_are_correct_after_repeated_node_kills(Cluster cluster) {
         requireRightViewsAfterRandomKills(cluster, 8);
     }
 

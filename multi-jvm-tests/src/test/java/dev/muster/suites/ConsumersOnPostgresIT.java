@@ -38,7 +38,7 @@ class ConsumersOnPostgresIT {
 
     @Test
     @ClusterTest(nodes = 3, entities = Purse.class, setup = Views.class, jvmFlags = "-D" + Views.NAME + "=postgres")
-    void views_are_right_however_often_their_nodes_are_killed(Cluster cluster) throws SQLException {
+    void projections_are_correct_after_repeated_node_kills(Cluster cluster) throws SQLException {
         ConsumersIT.requireRightViewsAfterRandomKills(cluster, 5);
 
         try (Connection connection = DriverManager.getConnection(server.url());

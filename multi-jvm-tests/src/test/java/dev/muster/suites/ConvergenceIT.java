@@ -31,7 +31,7 @@ class ConvergenceIT {
             nodes = 3,
             faults = FaultKind.PARTITION,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void replicas_become_equal_after_a_partition(Cluster cluster, History history) {
+    void replicas_converge_after_a_partition(Cluster cluster, History history) {
         requireConvergence(cluster, history, () -> {
             FaultInForce partition = cluster.network().partition(cluster.nodes("n1"), cluster.nodes("n2", "n3"));
             return List.of(partition);
@@ -45,8 +45,7 @@ class ConvergenceIT {
             faults = {FaultKind.PARTITION, FaultKind.LOSS, FaultKind.DUPLICATION, FaultKind.DELAY, FaultKind.REORDERING
             },
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void replicas_become_equal_after_loss_duplication_delay_reordering_and_a_partition(
-            Cluster cluster, History history) {
+    void replicas_converge_after_loss_duplication_delay_reordering_and_a_partition(Cluster cluster, History history) {
         requireConvergence(
                 cluster,
                 history,

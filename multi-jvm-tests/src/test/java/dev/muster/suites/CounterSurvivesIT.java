@@ -20,7 +20,7 @@ class CounterSurvivesIT {
     private static final String ID = "visits";
 
     @Test
-    void every_increment_acknowledged_before_the_owner_is_killed_is_there_after_the_takeover(Cluster cluster) {
+    void increments_acknowledged_before_the_owner_is_killed_survive_the_failover(Cluster cluster) {
         cluster.awaitAllUp();
         long acknowledged = 0;
         for (ClusterNode node : cluster.nodes()) {

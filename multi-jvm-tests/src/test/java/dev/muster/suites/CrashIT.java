@@ -25,7 +25,7 @@ class CrashIT {
             entities = Ledger.class,
             setup = Here.class,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void the_others_take_over_from_the_oldest_node_which_says_where_entities_live(Cluster cluster, History history) {
+    void survivors_take_over_when_the_oldest_node_with_the_shard_coordinator_crashes(Cluster cluster, History history) {
         requireTakenOver(cluster, history, cluster.nodes("n1"));
     }
 
@@ -37,7 +37,7 @@ class CrashIT {
             setup = Here.class,
             faults = FaultKind.PARTITION,
             network = NetworkMode.PROXY)
-    void the_machine_testifies_that_a_process_has_ended_whose_port_still_takes_connections(Cluster cluster) {
+    void detects_a_process_exit_on_the_same_host_while_its_port_still_accepts_connections(Cluster cluster) {
         cluster.awaitAllUp();
         cluster.node("n3").kill();
 
@@ -57,7 +57,7 @@ class CrashIT {
             jvmFlags = "-Duser.name=no/witness",
             faults = FaultKind.PARTITION,
             network = NetworkMode.PROXY)
-    void without_a_witness_a_process_behind_a_proxy_is_replaced_when_its_lease_has_run_out(Cluster cluster) {
+    void a_process_behind_a_proxy_whose_exit_is_unobserved_is_replaced_after_lease_expiry(Cluster cluster) {
         cluster.awaitAllUp();
         cluster.node("n3").kill();
 
@@ -80,19 +80,19 @@ class CrashIT {
 
     @Test
     @Tag("chaos")
-    void the_others_take_over_from_any_node(Cluster cluster, History history) {
+    void survivors_take_over_from_any_crashed_node(Cluster cluster, History history) {
         requireTakenOver(cluster, history, cluster.nodes("n4"));
     }
 
     @Test
     @Tag("chaos")
-    void three_of_five_take_over_from_two_that_end_at_once(Cluster cluster, History history) {
+    void three_of_five_nodes_take_over_from_two_that_crash_together(Cluster cluster, History history) {
         requireTakenOver(cluster, history, cluster.nodes("n1", "n3"));
     }
 
     @Test
     @Tag("chaos")
-    void nothing_acknowledged_is_lost_when_all_end_and_start_again(Cluster cluster, History history) {
+    void no_acknowledged_write_is_lost_when_all_nodes_crash_and_restart(Cluster cluster, History history) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 200);

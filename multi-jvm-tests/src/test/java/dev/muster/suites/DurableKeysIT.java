@@ -2,7 +2,7 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.cassandra.BuildServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.MapHandle;
@@ -40,14 +40,14 @@ class DurableKeysIT {
         @BeforeAll
         static void start() throws IOException, InterruptedException {
             OnCassandra.requireServer();
-            OnCassandra.reachedAt(BuildServer.find().address());
+            OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         }
 
         @Test
         @ClusterTest(
                 setup = OnCassandra.class,
                 jvmFlags = {DURABLE, OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=durable_keys"})
-        void what_was_flushed_is_there_after_all_were_killed(Cluster cluster) {
+        void flushed_writes_survive_killing_all_nodes(Cluster cluster) {
             killAndCheck(cluster, 3);
         }
     }
@@ -55,13 +55,13 @@ class DurableKeysIT {
     @Test
     @Timeout(value = 2, unit = TimeUnit.HOURS)
     @ClusterTest(jvmFlags = DURABLE)
-    void what_was_flushed_is_there_each_time_that_all_were_killed(Cluster cluster) {
+    void flushed_writes_survive_killing_all_nodes_repeatedly(Cluster cluster) {
         killAndCheck(cluster, KILLS);
     }
 
     @Test
     @ClusterTest(jvmFlags = DURABLE)
-    void nodes_that_stop_in_good_order_store_what_nobody_has_flushed(Cluster cluster) {
+    void a_graceful_shutdown_stores_unflushed_writes(Cluster cluster) {
         cluster.awaitAllUp();
         Consumer<ClusterNode> writeAndStop = node -> {
             node.run(member -> member.counters().get("kept/stops").increment());

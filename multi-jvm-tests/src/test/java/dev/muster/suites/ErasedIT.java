@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.cql.Row;
-import dev.muster.cassandra.BuildServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
@@ -30,7 +30,7 @@ class ErasedIT {
     @BeforeAll
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
-        OnCassandra.reachedAt(BuildServer.find().address());
+        OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
     }
 
     @Test
@@ -39,7 +39,7 @@ class ErasedIT {
             nodes = 1,
             setup = Diaries.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=erased"})
-    void the_id_lives_anew_and_nothing_of_its_former_life_is_stored(Cluster cluster) {
+    void an_erased_id_starts_a_new_generation_and_no_old_data_remains(Cluster cluster) {
         ClusterNode node = cluster.node("n1");
         try (CqlSession session = OnCassandra.connect()) {
             assertThat(write(node, 7, "secret")).isEqualTo(7);

@@ -1,8 +1,8 @@
 package dev.muster.suites;
 
 import dev.muster.runtime.Node;
+import dev.muster.sharding.observation.EntityStep;
 import dev.muster.sharding.observation.Observers;
-import dev.muster.sharding.observation.Step;
 import dev.muster.sharding.observation.Tracer;
 
 /** Has each request of a node carry a trace context. */
@@ -10,7 +10,7 @@ final class EverythingTraced implements Tracer, Tracer.Span {
     private EverythingTraced() {}
 
     static void on(Node node) {
-        Observers.of(node.system()).add(new EverythingTraced());
+        Observers.of(node.system()).addTracer(new EverythingTraced());
     }
 
     @Override
@@ -19,22 +19,22 @@ final class EverythingTraced implements Tracer, Tracer.Span {
     }
 
     @Override
-    public Span begin(Step step) {
+    public Span startSpan(EntityStep step) {
         return this;
     }
 
     @Override
-    public Span resume(Step step, String context) {
+    public Span startSpanFromContext(EntityStep step, String context) {
         return this;
     }
 
     @Override
-    public String context() {
+    public String traceContext() {
         return "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01 state=1";
     }
 
     @Override
-    public Span child(Step step) {
+    public Span startChild(EntityStep step) {
         return this;
     }
 
@@ -49,5 +49,5 @@ final class EverythingTraced implements Tracer, Tracer.Span {
     }
 
     @Override
-    public void end(Step.Result result, Throwable failure) {}
+    public void end(EntityStep.Result result, Throwable failure) {}
 }

@@ -14,7 +14,7 @@ final class Heedless {
             Field extension = NodeLease.class.getDeclaredField("extension");
             extension.setAccessible(true);
             Object downing = extension.get(NodeLease.of(node.system()));
-            Field isNeeded = downing.getClass().getDeclaredField("isNeeded");
+            Field isNeeded = downing.getClass().getDeclaredField("isLeaseRequired");
             isNeeded.setAccessible(true);
             isNeeded.set(downing, false);
         } catch (ReflectiveOperationException changed) {

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Tag;
         entities = {Account.class, Transfer.class},
         network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
 class MoneyIT {
-    private static final int LEAST_OF_EACH_KIND = 10_000;
+    private static final int MIN_OF_EACH_KIND = 10_000;
     /** On a slow machine the faults are repeated, so that all transfers are begun under them. */
-    private static final int MOST_ROUNDS = 5;
+    private static final int MAX_ROUNDS = 5;
 
     private static final int AT_ONCE = 200;
     private static final Duration PATIENCE = Duration.ofSeconds(5);
@@ -45,7 +45,7 @@ class MoneyIT {
         BitSet acknowledged = new BitSet();
         int begun = 0;
         int rounds = 0;
-        for (; rounds < MOST_ROUNDS && fewest(acknowledged) < LEAST_OF_EACH_KIND; rounds++) {
+        for (; rounds < MAX_ROUNDS && fewest(acknowledged) < MIN_OF_EACH_KIND; rounds++) {
             begun = sendUnder(plan, cluster, begun, acknowledged);
         }
         System.out.println("transfers: " + begun + " begun in " + rounds + " rounds of faults, acknowledged "
@@ -53,7 +53,7 @@ class MoneyIT {
                 + (acknowledged.cardinality() - workflows(acknowledged)) + " by messages");
 
         requireRightBooks(cluster, begun, acknowledged);
-        assertThat(fewest(acknowledged)).isGreaterThanOrEqualTo(LEAST_OF_EACH_KIND);
+        assertThat(fewest(acknowledged)).isGreaterThanOrEqualTo(MIN_OF_EACH_KIND);
     }
 
     /** The workflows are asked only when the money has arrived: they must come to their end by themselves. */

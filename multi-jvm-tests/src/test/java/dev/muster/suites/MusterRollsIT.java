@@ -40,7 +40,7 @@ class MusterRollsIT {
             setup = Visits.Remembered.class,
             release = FormerMuster.OLDEST,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void the_present_one_serves_beside_the_former_and_takes_over_what_it_stored_and_gives_it_back(
+    void current_muster_serves_beside_the_former_release_through_upgrade_and_rollback(
             Cluster cluster, History history) {
         requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
     }

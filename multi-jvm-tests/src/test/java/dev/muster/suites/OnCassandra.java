@@ -50,7 +50,7 @@ final class OnCassandra implements NodeSetup {
 
     /** Where no server can run, the tests are aborted with the reason. */
     static void requireServer() {
-        CassandraServer.obstacle().ifPresent(reason -> {
+        CassandraServer.findJavaIncompatibility().ifPresent(reason -> {
             throw new TestAbortedException(reason);
         });
     }

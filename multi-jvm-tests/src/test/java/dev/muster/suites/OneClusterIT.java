@@ -34,7 +34,7 @@ class OneClusterIT {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     @Test
-    void nodes_that_are_started_anew_while_they_are_cut_off_form_no_second_cluster(Cluster cluster, History history) {
+    void nodes_restarted_while_partitioned_form_no_second_cluster(Cluster cluster, History history) {
         List<ClusterNode> few = cluster.nodes("n1", "n2");
         List<ClusterNode> many = cluster.nodes("n3", "n4", "n5");
         cluster.awaitAllUp();

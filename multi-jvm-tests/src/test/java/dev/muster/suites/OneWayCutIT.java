@@ -25,7 +25,7 @@ class OneWayCutIT {
     private static final Duration LONGER_THAN_A_SUSPICION = Duration.ofSeconds(6);
 
     @Test
-    void a_node_that_others_reach_is_unreachable_for_nobody_and_its_dead_link_is_told(Cluster cluster) {
+    void a_one_way_cut_is_reported_as_a_dead_link_and_makes_no_node_unreachable(Cluster cluster) {
         requireOnlyLinksDown(cluster, cluster.node("n1"), cluster.node("n2"));
     }
 
@@ -34,7 +34,7 @@ class OneWayCutIT {
             nodes = 4,
             faults = FaultKind.CUT,
             jvmFlags = {OneWayCutIT.PATIENT_WITH_LINKS, Downing.LATE, Downing.PATIENT})
-    void the_same_holds_for_the_other_direction_among_four(Cluster cluster) {
+    void a_reverse_cut_among_four_nodes_is_reported_as_a_dead_link_only(Cluster cluster) {
         requireOnlyLinksDown(cluster, cluster.node("n4"), cluster.node("n1"));
     }
 

@@ -23,13 +23,13 @@ class OrderIT {
 
     @Test
     @Tag("chaos")
-    void a_node_that_joins_and_leaves_disturbs_no_sender(Cluster cluster) throws InterruptedException {
+    void per_sender_order_holds_while_a_node_joins_and_leaves(Cluster cluster) throws InterruptedException {
         tellAndCheck(cluster, () -> joinAndLeave(cluster));
     }
 
     @Test
     @Tag("chaos")
-    void two_minutes_of_nodes_that_join_restart_and_leave_disturb_no_sender(Cluster cluster)
+    void per_sender_order_holds_during_two_minutes_of_joins_restarts_and_leaves(Cluster cluster)
             throws InterruptedException {
         long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         tellAndCheck(cluster, () -> {

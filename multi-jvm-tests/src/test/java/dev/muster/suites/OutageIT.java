@@ -62,7 +62,7 @@ class OutageIT {
         private static final Duration MINUTE = Duration.ofMinutes(1);
 
         @Test
-        void a_process_ends(Cluster cluster) {
+        void measures_recovery_from_a_process_crash(Cluster cluster) {
             begin(cluster);
             cluster.node("n1").kill();
             report(cluster, "a process ends", untilServed(cluster, List.of(cluster.node("n1"))));
@@ -70,7 +70,7 @@ class OutageIT {
 
         /** As many as can be without being more than half. */
         @Test
-        void a_cut_of_a_minute(Cluster cluster) {
+        void measures_recovery_from_a_one_minute_partition(Cluster cluster) {
             begin(cluster);
             List<ClusterNode> few = cluster.nodes().subList(0, cluster.nodes().size() / 2);
             List<ClusterNode> many = new ArrayList<>(cluster.nodes());
@@ -91,7 +91,7 @@ class OutageIT {
 
         /** For the others this is the same as a host that is lost: nobody answers, and nobody refuses. */
         @Test
-        void a_pause_of_30_s(Cluster cluster) {
+        void measures_recovery_from_a_30_second_pause(Cluster cluster) {
             begin(cluster);
             ClusterNode paused = cluster.node("n1");
             long sinceNanos = System.nanoTime();
@@ -104,7 +104,7 @@ class OutageIT {
         }
 
         @Test
-        void two_processes_end_at_once(Cluster cluster) {
+        void measures_recovery_from_two_simultaneous_crashes(Cluster cluster) {
             begin(cluster);
             List<ClusterNode> killed = cluster.nodes("n1", "n2");
             killed.forEach(ClusterNode::kill);
@@ -128,7 +128,7 @@ class OutageIT {
 
         /** What SQLite had not yet told the disk to keep is what stands in its log. */
         @Test
-        void power_is_lost_everywhere(Cluster cluster) throws IOException {
+        void measures_recovery_from_a_power_loss_on_all_nodes(Cluster cluster) throws IOException {
             begin(cluster);
             cluster.nodes().forEach(ClusterNode::kill);
             try (Stream<Path> files = Files.walk(cluster.folder())) {

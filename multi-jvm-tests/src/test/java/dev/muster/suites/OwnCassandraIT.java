@@ -23,7 +23,7 @@ class OwnCassandraIT {
 
     @Test
     @Tag("chaos")
-    void one_that_is_killed_and_started_again_is_used_by_the_same_node(@TempDir Path folder)
+    void a_node_resumes_using_a_cassandra_server_that_was_killed_and_restarted(@TempDir Path folder)
             throws IOException, InterruptedException {
         OnCassandra.requireServer();
         CassandraServer server = CassandraServer.start(folder, 0);
@@ -56,12 +56,13 @@ class OwnCassandraIT {
 
     @Test
     @Tag("chaos")
-    void the_settings_of_the_driver_decide_who_gets_in(@TempDir Path folder) throws IOException, InterruptedException {
+    void driver_settings_determine_whether_the_server_grants_access(@TempDir Path folder)
+            throws IOException, InterruptedException {
         OnCassandra.requireServer();
         Path keys = folder.resolve("keys.p12");
         makeKeys(keys);
         try (CassandraServer server =
-                CassandraServer.startWith("""
+                CassandraServer.startWithSettings("""
                 authenticator: PasswordAuthenticator
                 client_encryption_options:
                   enabled: true
@@ -88,9 +89,9 @@ class OwnCassandraIT {
             assertThat(CassandraStore.check(as("cassandra", "cassandra", encrypted)))
                     .isNotEmpty();
             assertThatThrownBy(() -> CassandraStore.check(as("cassandra", "guessed", encrypted)))
-                    .hasMessageStartingWith("Cassandra refused the user or the password");
+                    .hasMessageStartingWith("Cassandra rejected the user name or password");
             assertThatThrownBy(() -> CassandraStore.check(as("cassandra", "cassandra", plain)))
-                    .hasMessageStartingWith("No Cassandra answers at [" + server.address() + "]");
+                    .hasMessageStartingWith("No Cassandra server responds at [" + server.address() + "]");
         }
     }
 

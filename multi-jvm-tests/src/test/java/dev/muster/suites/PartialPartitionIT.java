@@ -44,8 +44,7 @@ class PartialPartitionIT {
             setup = Here.class,
             faults = FaultKind.BRIDGE,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
-    void two_nodes_that_hear_each_other_through_a_third_only_do_not_both_serve_an_entity(
-            Cluster cluster, History history) {
+    void two_nodes_connected_only_through_a_third_never_both_serve_an_entity(Cluster cluster, History history) {
         requireOneOwner(
                 cluster, history, SHORT, all -> all.network().bridge(all.nodes("n1"), all.node("n2"), all.nodes("n3")));
     }
@@ -86,7 +85,7 @@ class PartialPartitionIT {
             setup = Here.class,
             faults = FaultKind.CUT,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
-    void a_side_that_hears_nothing_of_one_that_hears_it_does_not_serve_beside_it(Cluster cluster, History history) {
+    void sides_of_a_one_way_partition_never_both_serve_an_entity(Cluster cluster, History history) {
         requireOneOwner(
                 cluster, history, LONG, all -> all.network().cut(all.nodes("n1", "n2", "n3"), all.nodes("n4", "n5")));
     }
@@ -99,7 +98,7 @@ class PartialPartitionIT {
             setup = Here.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
-    void a_link_that_comes_and_goes_costs_nobody_its_membership(Cluster cluster, History history) {
+    void a_flapping_link_causes_no_member_to_be_removed(Cluster cluster, History history) {
         cluster.awaitAllUp();
         long beginNanos = System.nanoTime();
         try (Load load = Load.begin(history, cluster.nodes())) {

@@ -28,7 +28,7 @@ class PausedNodeIT {
     private static final int SHORT_PAUSES = 3;
 
     @Test
-    void pauses_shorter_than_the_suspicion_minimum_are_reported_by_nobody(Cluster cluster) {
+    void pauses_shorter_than_the_minimum_suspicion_timeout_are_not_reported(Cluster cluster) {
         Detection.begin(cluster);
         ClusterNode third = cluster.node("n3");
         Duration least = Detection.leastSuspicion(third);
@@ -56,7 +56,7 @@ class PausedNodeIT {
     }
 
     @Test
-    void a_longer_pause_is_reported_by_all_and_ends_with_a_higher_incarnation_and_no_accusation(Cluster cluster) {
+    void a_longer_pause_is_reported_by_all_and_refuted_without_suspecting_other_nodes(Cluster cluster) {
         Detection.begin(cluster);
         ClusterNode third = cluster.node("n3");
         String address = third.address();
@@ -100,7 +100,7 @@ class PausedNodeIT {
 
     @Test
     @ClusterTest(nodes = 3, entities = Ledger.class, setup = Here.class)
-    void one_that_was_replaced_meanwhile_does_nothing_more_for_its_entities_and_ends(Cluster cluster, History history) {
+    void a_node_replaced_during_a_pause_stops_serving_its_entities_and_terminates(Cluster cluster, History history) {
         wakeAfterReplacement(cluster, history);
 
         Audit.requireValid(cluster, cluster.node("n1"), history);
@@ -108,7 +108,7 @@ class PausedNodeIT {
 
     @Test
     @ClusterTest(nodes = 3, entities = Ledger.class, setup = Here.class)
-    void one_that_does_not_heed_its_lease_acts_beside_its_replacement_which_the_history_shows(
+    void history_check_detects_a_node_that_ignores_its_lease_and_overlaps_its_replacement(
             Cluster cluster, History history) {
         cluster.node("n3").run(Heedless::make);
 

@@ -67,7 +67,7 @@ class PresenceIT {
             nodes = 3,
             faults = FaultKind.PARTITION,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void sessions_of_a_node_that_is_only_unreachable_stay_and_are_there_once_after_the_heal(Cluster cluster) {
+    void sessions_of_an_unreachable_node_remain_and_are_not_duplicated_after_the_heal(Cluster cluster) {
         ClusterNode lost = joinOnAll(cluster);
         List<ClusterNode> others = others(cluster, lost);
 

@@ -24,7 +24,7 @@ class RandomFaultsIT {
             runs = 4,
             duration = "20s",
             faults = {FaultKind.CRASH, FaultKind.RESTART, FaultKind.CUT, FaultKind.PARTITION})
-    void nothing_acknowledged_is_lost_and_no_entity_lives_twice(Cluster cluster, FaultPlan plan, History history) {
+    void no_acknowledged_write_is_lost_and_no_entity_is_active_twice(Cluster cluster, FaultPlan plan, History history) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 100);

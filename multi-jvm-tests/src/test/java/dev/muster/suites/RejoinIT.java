@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 5, formation = Formation.TOGETHER)
 class RejoinIT {
     @Test
-    void the_first_seed_rejoins_and_forms_no_cluster_of_its_own_however_soon_it_is_back(Cluster cluster) {
+    void the_first_seed_rejoins_instead_of_forming_a_cluster_however_fast_it_restarts(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode first = cluster.node("n1");
         List<String> others = Runs.seenBy(cluster.node("n2"));

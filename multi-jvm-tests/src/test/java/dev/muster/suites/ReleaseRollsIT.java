@@ -35,7 +35,7 @@ class ReleaseRollsIT {
 
     @Test
     @Tag("slow")
-    void every_request_is_answered_rightly_while_a_release_comes_goes_and_comes_again(Cluster cluster) {
+    void replies_stay_correct_during_a_rollout_a_rollback_and_a_second_rollout(Cluster cluster) {
         requireRightAnswers(cluster);
     }
 
@@ -72,7 +72,7 @@ class ReleaseRollsIT {
 
     @Test
     @Tag("chaos")
-    void nothing_is_lost_when_nodes_of_either_release_are_killed_in_the_middle(Cluster cluster) {
+    void nothing_is_lost_when_nodes_of_either_release_are_killed_during_a_rollout(Cluster cluster) {
         cluster.awaitAllUp();
         cluster.nodes().forEach(this::mark);
         try (Customers customers = new Customers(cluster.nodes())) {
@@ -98,7 +98,7 @@ class ReleaseRollsIT {
     /** Prints the figures of the manual. */
     @Test
     @Tag("chaos")
-    void a_new_release_keeps_callers_waiting_as_long_as_a_restart(Cluster cluster) {
+    void measures_caller_latency_during_a_rollout_and_during_a_rolling_restart(Cluster cluster) {
         Release former = Release.of(Path.of(FORMER));
         cluster.awaitAllUp();
         cluster.nodes().forEach(this::mark);

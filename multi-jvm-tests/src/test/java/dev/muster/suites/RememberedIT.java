@@ -33,7 +33,8 @@ class RememberedIT {
             IntStream.range(0, 40).mapToObj(i -> "sentry-" + (i + 10)).toList();
 
     @Test
-    void they_come_back_after_a_crash_a_rolling_restart_and_the_end_of_all_nodes(Cluster cluster, History history) {
+    void remembered_entities_reactivate_after_a_crash_a_rolling_restart_and_a_full_stop(
+            Cluster cluster, History history) {
         post(cluster);
 
         cluster.node("n2").kill();
@@ -54,7 +55,7 @@ class RememberedIT {
 
     /** Prints for how long they were away, plus up to 300 ms between two signs. */
     @Test
-    void they_come_back_when_their_node_leaves(Cluster cluster) {
+    void remembered_entities_reactivate_when_their_node_leaves(Cluster cluster) {
         post(cluster);
         long leavesNanos = System.nanoTime();
 

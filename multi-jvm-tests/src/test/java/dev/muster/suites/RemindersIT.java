@@ -28,14 +28,14 @@ class RemindersIT {
 
     @Test
     @Tag("slow")
-    void reminders_come_though_the_node_dies_that_has_them(Cluster cluster) {
+    void reminders_fire_even_if_their_node_crashes(Cluster cluster) {
         requireReminders(cluster, 300, 8_000);
     }
 
     @Test
     @Tag("chaos")
     @ClusterTest(nodes = 3, entities = Sleeper.class, jvmFlags = "-Xmx1500m") // one node may get all of them
-    void a_hundred_thousand_come_within_a_minute(Cluster cluster) {
+    void a_hundred_thousand_reminders_fire_within_a_minute(Cluster cluster) {
         requireReminders(cluster, 100_000, 60_000);
     }
 

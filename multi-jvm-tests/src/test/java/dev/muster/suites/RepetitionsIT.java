@@ -26,7 +26,7 @@ class RepetitionsIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("repetitions")
-    void three_nodes_form_are_cut_and_agree_after_it(int repetition, Cluster cluster) {
+    void three_nodes_form_a_cluster_and_converge_after_a_partition(int repetition, Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode alone = cluster.node("n3");
 

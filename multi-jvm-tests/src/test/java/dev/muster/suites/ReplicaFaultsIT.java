@@ -19,13 +19,13 @@ class ReplicaFaultsIT {
 
     @Test
     @ClusterTest(nodes = 3)
-    void three_nodes_lose_nothing_but_the_last_writes_of_one_that_is_killed(Cluster cluster) {
+    void three_nodes_lose_only_the_last_writes_of_a_killed_node(Cluster cluster) {
         requireKeptAfterKill(cluster);
     }
 
     @Test
     @ClusterTest(nodes = 5)
-    void five_nodes_lose_nothing_but_the_last_writes_of_one_that_is_killed(Cluster cluster) {
+    void five_nodes_lose_only_the_last_writes_of_a_killed_node(Cluster cluster) {
         requireKeptAfterKill(cluster);
     }
 
@@ -45,7 +45,7 @@ class ReplicaFaultsIT {
     @ClusterTest(
             nodes = 3,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void three_nodes_keep_everything_and_everybody_while_one_is_slow_and_stands_still(Cluster cluster) {
+    void three_nodes_lose_no_data_or_members_while_one_is_slow_and_paused(Cluster cluster) {
         requireKeptWithSlowNode(cluster);
     }
 
@@ -53,7 +53,7 @@ class ReplicaFaultsIT {
     @ClusterTest(
             nodes = 5,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void five_nodes_keep_everything_and_everybody_while_one_is_slow_and_stands_still(Cluster cluster) {
+    void five_nodes_lose_no_data_or_members_while_one_is_slow_and_paused(Cluster cluster) {
         requireKeptWithSlowNode(cluster);
     }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 3)
 class ReplicatedDataIT {
     @Test
-    void counters_sets_and_registers_become_equal_on_all_nodes(Cluster cluster) {
+    void counters_sets_and_registers_converge_on_all_nodes(Cluster cluster) {
         cluster.awaitAllUp();
         for (ClusterNode node : cluster.nodes()) {
             String name = node.name();

@@ -28,20 +28,20 @@ class RollingRestartIT {
             entities = Ledger.class,
             setup = Here.class,
             jvmFlags = {Downing.LATE, Downing.PATIENT})
-    void the_restart_of_the_oldest_node_leaves_no_request_without_an_answer(Cluster cluster, History history) {
+    void every_request_gets_a_reply_while_the_oldest_node_restarts(Cluster cluster, History history) {
         requireAllAnswered(cluster, history, List.of(cluster.nodes("n1")));
     }
 
     @Test
     @Tag("chaos")
-    void one_after_the_other_they_leave_no_request_without_an_answer(Cluster cluster, History history) {
+    void every_request_gets_a_reply_while_nodes_restart_one_at_a_time(Cluster cluster, History history) {
         requireAllAnswered(
                 cluster, history, cluster.nodes().stream().map(List::of).toList());
     }
 
     @Test
     @Tag("chaos")
-    void two_at_a_time_they_leave_no_request_without_an_answer(Cluster cluster, History history) {
+    void every_request_gets_a_reply_while_nodes_restart_two_at_a_time(Cluster cluster, History history) {
         requireAllAnswered(
                 cluster, history, List.of(cluster.nodes("n1", "n2"), cluster.nodes("n3", "n4"), cluster.nodes("n5")));
     }

@@ -30,7 +30,7 @@ class SaturatedStreamIT {
     private static final Duration SATURATED_FOR = Duration.ofSeconds(20);
 
     @Test
-    void nobody_is_suspected_while_user_messages_fill_the_ordinary_stream(Cluster cluster) {
+    void no_node_is_suspected_while_user_messages_saturate_the_ordinary_stream(Cluster cluster) {
         Detection.begin(cluster);
         ClusterNode first = cluster.node("n1");
         String target = cluster.node("n2").address();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 2, entities = Ledger.class, setup = Here.class)
 class ScaleIT {
     @Test
-    void a_third_node_takes_its_share_and_gives_it_back_without_a_loss(Cluster cluster, History history) {
+    void nothing_is_lost_when_a_third_node_joins_takes_over_shards_and_leaves(Cluster cluster, History history) {
         cluster.awaitAllUp();
         hostAllShards(cluster);
         List<ClusterNode> first = cluster.nodes();
@@ -36,7 +36,7 @@ class ScaleIT {
     }
 
     @Test
-    void from_two_to_four_and_then_without_the_oldest_nothing_is_lost(Cluster cluster, History history) {
+    void nothing_is_lost_when_scaling_from_two_to_four_nodes_and_removing_the_oldest(Cluster cluster, History history) {
         cluster.awaitAllUp();
         hostAllShards(cluster);
         try (Load load = Load.beginPatiently(history, cluster.nodes())) {

@@ -25,7 +25,7 @@ class SickNodeIT {
     private static final double LOSS = 0.3;
 
     @Test
-    void it_takes_nobody_with_it(Cluster cluster, History history) {
+    void an_unhealthy_node_causes_no_healthy_node_to_be_removed(Cluster cluster, History history) {
         cluster.awaitAllUp();
         ClusterNode sick = cluster.node("n3");
         List<ClusterNode> healthy = cluster.nodes("n1", "n2", "n4", "n5");

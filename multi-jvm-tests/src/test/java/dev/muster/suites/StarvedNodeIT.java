@@ -23,7 +23,7 @@ class StarvedNodeIT {
     private static final Duration STARVED_FOR = Duration.ofSeconds(30);
 
     @Test
-    void a_node_at_a_tenth_of_a_processor_accuses_nobody_while_all_work(Cluster cluster) {
+    void a_node_limited_to_a_tenth_of_a_processor_accuses_no_healthy_node_under_load(Cluster cluster) {
         Detection.begin(cluster);
         ClusterNode third = cluster.node("n3");
         String address = third.address();

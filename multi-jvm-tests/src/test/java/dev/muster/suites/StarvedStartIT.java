@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first requests of nodes that have just started and get little processor time. The requests have the usual time-out. */
+/** The first requests of nodes that have just started and get little processor time. The requests have the usual timeout. */
 @Tag("chaos")
 class StarvedStartIT {
     private static final int ENTITIES = 2000;
@@ -30,7 +30,7 @@ class StarvedStartIT {
 
     @Test
     @ClusterTest(nodes = 3, entities = Guest.class)
-    void a_node_that_is_ready_answers(Cluster cluster) {
+    void a_node_that_reports_ready_replies_to_requests(Cluster cluster) {
         cluster.nodes().forEach(node -> node.cpuQuota(0.2));
 
         for (ClusterNode node : cluster.nodes()) {

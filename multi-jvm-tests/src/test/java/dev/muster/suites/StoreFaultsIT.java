@@ -36,7 +36,7 @@ class StoreFaultsIT {
 
     @Test
     @Tag("smoke")
-    void a_write_that_slept_through_a_takeover_is_refused_and_its_caller_told(Cluster cluster) {
+    void a_write_paused_across_a_takeover_is_rejected_and_its_caller_notified(Cluster cluster) {
         requireStaleWriteRefused(cluster, owner -> {
             String data = owner.call(node -> node.settings().storage().data().toString());
             FileLock lock = FileLock.take(Path.of(data));
@@ -74,7 +74,7 @@ class StoreFaultsIT {
                 .orElseThrow();
         assertThat(outcome.text())
                 .startsWith("WriteFailed")
-                .contains("FencedException: The write to [Ledger|one] was refused");
+                .contains("FencedException: The write to [Ledger|one] was rejected");
         long fenced = owner.call(node -> JournalMetrics.of(node.system()).fencedWrites());
         assertThat(fenced).isEqualTo(1);
         assertThat(senders(heir)).startsWith("first").contains("second").doesNotContain("stale");
@@ -82,7 +82,7 @@ class StoreFaultsIT {
 
     @Test
     @Tag("chaos")
-    void a_process_that_stands_still_with_the_lock_stops_writes_and_nothing_else_until_it_ends(Cluster cluster) {
+    void a_paused_process_holding_the_store_lock_blocks_only_writes_until_it_exits(Cluster cluster) {
         cluster.awaitAllUp();
         assertThat(add(cluster.node("n1"), "before")).isEqualTo("stored");
         ClusterNode owner = cluster.ownerOf(Ledger.class, ID);
@@ -120,7 +120,7 @@ class StoreFaultsIT {
     @Test
     @Tag("slow")
     @ClusterTest(nodes = 2, entities = Ledger.class, faults = FaultKind.DISK_FULL)
-    void a_full_disk_fails_writes_with_a_reason_until_it_has_room(Cluster cluster) {
+    void a_full_disk_fails_writes_with_a_reason_until_space_is_freed(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode node = cluster.node("n1");
         assertThat(add(node, "before")).isEqualTo("stored");

@@ -30,7 +30,7 @@ class SymmetricPartitionIT {
             jvmFlags = {Downing.LATE, Downing.PATIENT})
     class ShorterThanDowning {
         @Test
-        void all_come_together_again_and_nothing_is_lost(Cluster cluster, History history) {
+        void all_nodes_reunite_after_the_partition_and_nothing_is_lost(Cluster cluster, History history) {
             cluster.awaitAllUp();
             List<ClusterNode> left = cluster.nodes("n1", "n2");
             List<ClusterNode> right = cluster.nodes("n3", "n4", "n5");
@@ -67,7 +67,7 @@ class SymmetricPartitionIT {
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class LongerForOne {
         @Test
-        void the_majority_takes_over_and_the_lone_node_ends_and_rejoins(Cluster cluster, History history) {
+        void the_majority_takes_over_and_the_isolated_node_terminates_and_rejoins(Cluster cluster, History history) {
             requireMajorityGoesOn(cluster, history, cluster.nodes("n1"), cluster.nodes("n2", "n3"));
         }
     }
@@ -83,13 +83,13 @@ class SymmetricPartitionIT {
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class LongerForTwo {
         @Test
-        void the_majority_takes_over_from_the_oldest_and_the_minority_ends_and_rejoins(
+        void the_majority_takes_over_from_a_minority_of_the_oldest_nodes_which_rejoin(
                 Cluster cluster, History history) {
             requireMajorityGoesOn(cluster, history, cluster.nodes("n1", "n2"), cluster.nodes("n3", "n4", "n5"));
         }
 
         @Test
-        void the_majority_takes_over_from_the_youngest_and_the_minority_ends_and_rejoins(
+        void the_majority_takes_over_from_a_minority_of_the_youngest_nodes_which_rejoin(
                 Cluster cluster, History history) {
             requireMajorityGoesOn(cluster, history, cluster.nodes("n4", "n5"), cluster.nodes("n1", "n2", "n3"));
         }

@@ -20,7 +20,7 @@ class TransfersIT {
 
     @Test
     @Tag("chaos")
-    void each_transfer_counts_once_however_often_they_are_killed(Cluster cluster) {
+    void each_transfer_counts_once_across_repeated_node_kills(Cluster cluster) {
         requireRightBalances(cluster, 6);
     }
 

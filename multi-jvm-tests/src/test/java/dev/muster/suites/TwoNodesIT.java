@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class TwoNodesIT {
     @Test
     @Tag("slow")
-    void either_goes_on_when_the_other_is_killed(Cluster cluster, History history) {
+    void either_node_keeps_serving_when_the_other_is_killed(Cluster cluster, History history) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 200);
@@ -41,7 +41,7 @@ class TwoNodesIT {
 
     @Test
     @Tag("slow")
-    void one_goes_on_when_they_are_cut_off_from_each_other_and_the_other_rejoins(Cluster cluster, History history) {
+    void one_node_survives_a_partition_and_the_other_rejoins(Cluster cluster, History history) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 200);

@@ -24,7 +24,7 @@ class TwoOwnersIT {
     private static final Duration LONGEST = Duration.ofMinutes(2);
 
     @Test
-    void what_each_acknowledged_is_stored_once_and_the_other_is_told_of_the_rest(Cluster cluster) {
+    void two_owners_store_acknowledged_writes_once_and_report_the_rest_as_failed(Cluster cluster) {
         requireOneOwnerAtATime(cluster);
     }
 

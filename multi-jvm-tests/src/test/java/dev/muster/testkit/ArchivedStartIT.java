@@ -18,7 +18,7 @@ class ArchivedStartIT {
 
     @Test
     @ClusterTest(nodes = 1, jvmFlags = "-Xlog:class+load")
-    void a_node_reads_but_a_few_classes_from_jars(Cluster cluster) throws IOException {
+    void a_node_loads_only_a_few_classes_from_jars(Cluster cluster) throws IOException {
         List<String> lines = Files.readAllLines(cluster.node("n1").log());
 
         assertThat(lines).anyMatch(line -> line.contains(FROM_ARCHIVE));

@@ -40,8 +40,7 @@ class ClusterPropertyIT {
     }
 
     @Test
-    void a_plan_from_a_file_is_carried_out_and_shrunk_to_the_fault_that_matters(@TempDir Path folder)
-            throws IOException {
+    void a_plan_from_a_file_is_executed_and_shrunk_to_the_failing_fault(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("given.txt"), PLAN.print());
 
         LaunchedTests launched = LaunchedTests.of(
@@ -51,7 +50,7 @@ class ClusterPropertyIT {
         assertThat(launched.failure()).isInstanceOf(AssertionError.class);
         assertThat(RUN.get(0)).isEqualTo(PLAN);
         assertThat(RUN).hasSizeBetween(3, 5);
-        Path kept = Folders.of(NoCrashes.class.getName() + ".happen-1");
+        Path kept = TestDirectories.forTest(NoCrashes.class.getName() + ".happen-1");
         FaultPlan smallest = FaultPlan.parse(Files.readString(kept.resolve("plan.txt")));
         assertThat(smallest.faults())
                 .singleElement()
@@ -61,7 +60,7 @@ class ClusterPropertyIT {
         assertThat(launched.printed())
                 .contains("seed 42", smallest.print())
                 .contains("mvn verify -Dit.test='ClusterPropertyIT$NoCrashes#happen' -Dcluster.seed=42 -Dcluster.plan="
-                        + Folders.relative(kept.resolve("plan.txt")));
+                        + TestDirectories.relativeToModule(kept.resolve("plan.txt")));
         assertThat(Files.readString(kept.resolve("timeline.txt")))
                 .contains("> begin pause n1", "> pause n1", "> kill n1", "> begin slow n1", "> n1 is up");
         assertThat(Files.readString(kept.resolve("history.txt"))).isNotEmpty();

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.faults.FaultKind;
 import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.process.Conductor;
+import dev.muster.testkit.process.JvmLaunchSpec;
 import dev.muster.testkit.process.JvmProcess;
-import dev.muster.testkit.process.Launch;
 import java.io.IOException;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
@@ -70,27 +70,28 @@ class ConductorDeathIT {
 
     @Test
     @Tag("slow")
-    void nothing_is_left_ten_seconds_after_the_tests_jvm_was_killed() throws Exception {
+    void no_resources_remain_ten_seconds_after_the_test_jvm_is_killed() throws Exception {
         requireNothingLeft("namespaces");
     }
 
     @Test
     @Tag("chaos")
-    void nor_is_a_rule_of_the_packet_filter() throws Exception {
+    void no_nftables_rules_remain_after_the_test_jvm_is_killed() throws Exception {
         requireNothingLeft("nftables");
     }
 
     private void requireNothingLeft(String network) throws Exception {
         Assumptions.assumeTrue(
-                new ThisMachine(1)
-                        .unavailable(NetworkChoice.asked(List.of(), network).get(0))
+                new LocalNetworkProvider(1)
+                        .unavailableReason(
+                                NetworkChoice.candidateModes(List.of(), network).get(0))
                         .isEmpty(),
                 () -> "this machine has no network of the kind " + network);
         CompletableFuture<Made> begun = new CompletableFuture<>();
         try (Conductor conductor = Conductor.open()) {
-            Launch launch = Launch.of("middle", folder.resolve("middle.log"))
+            JvmLaunchSpec launch = JvmLaunchSpec.of("middle", folder.resolve("middle.log"))
                     .withFlags(List.of("-Dcluster.network=" + network))
-                    .withEvents(event -> {
+                    .withEventListener(event -> {
                         if (event.value() instanceof Made made) {
                             begun.complete(made);
                         }

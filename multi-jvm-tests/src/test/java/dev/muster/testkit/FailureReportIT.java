@@ -94,13 +94,13 @@ class FailureReportIT {
     }
 
     @Test
-    void a_failed_test_says_what_was_awaited_and_believed_prints_the_logs_and_leaves_no_process() {
+    void a_failed_test_reports_the_condition_views_and_logs_and_leaves_no_process() {
         LaunchedTests launched = LaunchedTests.of(ImpossibleWish.class, THROUGH_STALLS);
 
         ClusterNode node = NODE.get();
         assertThat(launched.failure())
                 .isInstanceOf(AssertionError.class)
-                .hasMessageMatching("(?s).*not within 0\\.3 s.*: the moon is green.*")
+                .hasMessageMatching("(?s).*Timed out after 0\\.3 s.*: the moon is green.*")
                 .hasMessageContaining(node.address() + ", pid " + node.pid() + ") sees [" + node.address() + " UP]");
         assertThat(launched.printed())
                 .contains("end of " + node.log(), "spoken by n1")
@@ -109,13 +109,13 @@ class FailureReportIT {
                 .content()
                 .contains("n1   * UP " + node.address())
                 .containsSubsequence("> start n1", "n1   spoken by n1", "> n1 is up", "> wait until the moon is green");
-        assertThat(node.log().resolveSibling("beliefs.txt")).content().contains("no fault is in force");
+        assertThat(node.log().resolveSibling("beliefs.txt")).content().contains("no active faults");
         assertThat(node.log().resolveSibling("n1.threads.txt")).content().contains("muster-testkit-call");
         assertThat(node.isAlive()).isFalse();
     }
 
     @Test
-    void a_paused_node_is_told_to_be_paused_and_ends_with_the_test() {
+    void a_paused_node_is_reported_as_paused_and_killed_with_the_test() {
         LaunchedTests launched = LaunchedTests.of(WishOfThePaused.class, THROUGH_STALLS);
 
         ClusterNode node = NODE.get();
@@ -123,12 +123,14 @@ class FailureReportIT {
         assertThat(launched.failure())
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining(" s: the other node answers")
-                .hasMessageContaining("n2 (pid " + node.pid() + ") is paused and cannot answer: resume it first")
+                .hasMessageContaining("n2 (pid " + node.pid() + ") is paused and cannot reply: resume it first")
                 .hasMessageContaining("\n" + paused);
         assertThat(launched.printed())
                 .contains("---- " + paused + ", end of " + node.log())
                 .doesNotContain("no thread dump");
-        assertThat(node.log().resolveSibling("n2.threads.txt")).content().contains("stand still");
+        assertThat(node.log().resolveSibling("n2.threads.txt"))
+                .content()
+                .contains("cannot be dumped while it is paused");
         assertThat(ProcessHandle.of(node.pid())).isEmpty();
     }
 
@@ -143,7 +145,7 @@ class FailureReportIT {
     }
 
     @Test
-    void a_node_that_ends_by_itself_fails_the_test_unless_that_is_awaited() {
+    void an_unexpected_node_exit_fails_the_test_unless_it_is_awaited() {
         LaunchedTests launched = LaunchedTests.of(EndingNode.class, THROUGH_STALLS);
 
         assertThat(launched.results().get("awaited(Cluster)"))
@@ -152,12 +154,12 @@ class FailureReportIT {
         assertThat(launched.results().get("unexpected(Cluster)").getThrowable())
                 .get(InstanceOfAssertFactories.THROWABLE)
                 .isInstanceOf(AssertionError.class)
-                .hasMessageMatching("(?s)n1 \\(pid \\d+\\) ended by itself, exit code 3; its log ends:.*");
+                .hasMessageMatching("(?s)n1 \\(pid \\d+\\) exited unexpectedly, exit code 3; its log ends:.*");
         assertThat(launched.printed()).contains("FailureReportIT$EndingNode#unexpected");
     }
 
     @Test
-    void a_number_of_nodes_out_of_range_is_told() {
+    void rejects_a_node_count_out_of_range() {
         Throwable failure = LaunchedTests.of(NoNodes.class, THROUGH_STALLS).failure();
 
         assertThat(failure).hasMessageContaining("nodes of @ClusterTest must be 1 to 16, was 0");

@@ -14,7 +14,7 @@ class NetworkIT {
     @Tag("chaos")
     @ClusterTest(nodes = 3, faults = FaultKind.PARTITION)
     @EveryNetwork
-    void a_node_that_is_cut_off_goes_down_and_comes_back(Cluster cluster) {
+    void an_isolated_node_is_downed_and_rejoins(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode third = cluster.node("n3");
         List<ClusterNode> majority = cluster.nodes("n1", "n2");
@@ -39,6 +39,6 @@ class NetworkIT {
     void without_declared_faults_there_is_no_network(Cluster cluster) {
         assertThatThrownBy(cluster::network)
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("declare the faults that the test uses");
+                .hasMessageContaining("Declare the faults that the test uses");
     }
 }

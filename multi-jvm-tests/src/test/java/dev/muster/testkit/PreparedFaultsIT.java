@@ -19,7 +19,7 @@ class PreparedFaultsIT {
     @ClusterTest(
             nodes = 1,
             faults = {FaultKind.CLOCK, FaultKind.DISK_FULL})
-    void a_clock_jumps_a_disk_is_full_and_code_in_a_node_pushes_what_it_sees(Cluster cluster) {
+    void clock_jumps_a_full_disk_and_pushed_events_take_effect_in_a_node(Cluster cluster) {
         ClusterNode node = cluster.node("n1");
         Instant before = Instant.now();
         String data = cluster.folder().resolve("data/file").toString();

@@ -42,7 +42,7 @@ class SkippedTestsTest {
     }
 
     @Test
-    void a_class_that_cannot_begin_is_skipped_with_its_reason() {
+    void a_class_whose_setup_aborts_is_reported_as_skipped_with_its_reason() {
         assertThat(LaunchedTests.of(OnTheMoon.class, Map.of()).printed().lines())
                 .containsExactly("OnTheMoon was skipped: there is no rocket");
     }

@@ -12,7 +12,7 @@ import org.opentest4j.TestAbortedException;
 
 class StallGuardTest {
     @Test
-    void on_a_quiet_machine_work_passes_and_fails_as_it_does() throws Throwable {
+    void without_a_stall_successes_and_failures_pass_through() throws Throwable {
         AssertionError failure = new AssertionError("no");
 
         assertThat(StallGuard.guard(() -> "done", Optional::empty, Policy.ABORT))
@@ -25,7 +25,7 @@ class StallGuardTest {
     void success_on_a_stalled_machine_is_aborted() {
         assertThatThrownBy(() -> StallGuard.guard(() -> "done", StallGuardTest::stall, Policy.ABORT))
                 .isInstanceOf(TestAbortedException.class)
-                .hasMessage("host stalled 3.1 s (n2 (pid 4711)), so that its success says nothing");
+                .hasMessage("host stalled 3.1 s (n2 (pid 4711)), so that its success is inconclusive");
     }
 
     @Test
@@ -34,7 +34,7 @@ class StallGuardTest {
 
         assertThatThrownBy(() -> StallGuard.guard(() -> fail(failure), StallGuardTest::stall, Policy.ABORT))
                 .isInstanceOf(TestAbortedException.class)
-                .hasMessage("host stalled 3.1 s (n2 (pid 4711)), so that this failure says nothing: not within 1 s")
+                .hasMessage("host stalled 3.1 s (n2 (pid 4711)), so that this failure is inconclusive: not within 1 s")
                 .hasCause(failure);
     }
 
@@ -56,8 +56,8 @@ class StallGuardTest {
     }
 
     @Test
-    void an_unknown_policy_is_refused() {
-        assertThatThrownBy(() -> RunSpec.onStall("retry"))
+    void an_unknown_policy_is_rejected() {
+        assertThatThrownBy(() -> TestRunSpec.parseStallPolicy("retry"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("cluster.on-stall must be abort or fail, was 'retry'");
     }

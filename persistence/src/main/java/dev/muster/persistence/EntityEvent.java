@@ -30,8 +30,9 @@ public record EntityEvent<V>(
     @Override
     public V event() {
         if (event == null) {
-            throw new IllegalStateException("The events of [" + persistenceId + "] up to number " + sequenceNr
-                    + " were deleted before they could be read; keep them for longer, or pass over what isGap().");
+            throw new IllegalStateException("The events of [" + persistenceId + "] up to sequence number " + sequenceNr
+                    + " were deleted before they could be read. Retain events for longer, or check isGap() to "
+                    + "skip gaps.");
         }
         return event;
     }

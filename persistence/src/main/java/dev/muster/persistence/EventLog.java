@@ -1,6 +1,6 @@
 package dev.muster.persistence;
 
-import dev.muster.persistence.plugin.Stripe;
+import dev.muster.persistence.plugin.SliceStripe;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Source;
@@ -38,8 +38,8 @@ public interface EventLog {
      * @throws IllegalArgumentException if either is out of range
      */
     default Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
-        Stripe wanted = new Stripe(stripe, stripes);
-        return events(entityType, Slices.ALL, after).filter(event -> wanted.contains(event.persistenceId()));
+        SliceStripe selected = new SliceStripe(stripe, stripes);
+        return events(entityType, Slices.ALL, after).filter(event -> selected.contains(event.persistenceId()));
     }
 
     /**
@@ -48,6 +48,6 @@ public interface EventLog {
      * @throws IllegalStateException if that journal has none
      */
     static EventLog of(ClassicActorSystemProvider system) {
-        return EventLogs.of(system);
+        return EventLogExtension.of(system);
     }
 }

@@ -20,10 +20,10 @@ public final class FencedException extends RuntimeException {
      * @param storedEpoch the epoch in the store: that of the journal that recovered the id last
      */
     public FencedException(String persistenceId, long heldEpoch, long storedEpoch) {
-        super("The write to [" + persistenceId + "] was refused: this node holds epoch " + heldEpoch
+        super("The write to [" + persistenceId + "] was rejected: this node holds epoch " + heldEpoch
                 + ", but the store has epoch " + storedEpoch
-                + ": another node has recovered the entity since, somebody has read its durable state other than by"
-                + " asking it, or the store was replaced.");
+                + ". Another node has recovered the entity, its durable state was read directly from the state "
+                + "store, or the store was replaced.");
         this.persistenceId = persistenceId;
         this.heldEpoch = heldEpoch;
         this.storedEpoch = storedEpoch;

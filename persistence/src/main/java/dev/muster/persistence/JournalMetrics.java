@@ -74,8 +74,8 @@ public final class JournalMetrics implements Extension {
     }
 
     /** Counts entities that came into memory, or those that left it as less than none; for journals. */
-    public void countWriters(int more) {
-        writers.add(more);
+    public void countWriters(int delta) {
+        writers.add(delta);
     }
 
     /** Counts acknowledged events; for journals. */
@@ -90,8 +90,8 @@ public final class JournalMetrics implements Extension {
 
     /** Counts one write that did not succeed, by its cause; for journals and state stores. */
     public void countFailure(Throwable cause) {
-        boolean isRefused = cause instanceof FencedException || cause instanceof RevisionConflictException;
-        (isRefused ? fencedWrites : failedWrites).increment();
+        boolean isConflict = cause instanceof FencedException || cause instanceof RevisionConflictException;
+        (isConflict ? fencedWrites : failedWrites).increment();
     }
 
     /** Counts one write with something that could not be serialized; for journals and state stores. */

@@ -19,8 +19,8 @@ public final class RevisionConflictException extends RuntimeException {
      * @param storedRevision the revision in the store, 0 if it has none
      */
     public RevisionConflictException(String persistenceId, long revision, long storedRevision) {
-        super("The write of revision " + revision + " to [" + persistenceId + "] was refused: the store has revision "
-                + storedRevision + ", and only the next one may follow.");
+        super("The write of revision " + revision + " to [" + persistenceId + "] was rejected: the store has revision "
+                + storedRevision + ", and accepts only the next one.");
         this.persistenceId = persistenceId;
         this.revision = revision;
         this.storedRevision = storedRevision;

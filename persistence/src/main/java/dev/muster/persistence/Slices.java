@@ -30,8 +30,8 @@ public record Slices(int first, int last) {
      */
     public static Slices share(int reader, int readers) {
         if (readers < 1 || readers > COUNT || reader < 0 || reader >= readers) {
-            throw new IllegalArgumentException("a share must be of one of 1 to " + COUNT
-                    + " readers, counted from 0, was " + reader + " of " + readers);
+            throw new IllegalArgumentException("readers must be 1 to " + COUNT
+                    + " and reader must be 0 to readers - 1, was reader " + reader + " of " + readers);
         }
         return new Slices(COUNT * reader / readers, COUNT * (reader + 1) / readers - 1);
     }

@@ -16,7 +16,7 @@ import org.apache.pekko.actor.Extension;
 public final class StoreHealth implements Extension {
     private static final Id ID = new Id();
 
-    private final List<Supplier<Optional<StoreFault>>> stores = new CopyOnWriteArrayList<>();
+    private final List<Supplier<Optional<StoreFault>>> faultSuppliers = new CopyOnWriteArrayList<>();
 
     private StoreHealth() {}
 
@@ -27,7 +27,7 @@ public final class StoreHealth implements Extension {
 
     /** What is wrong now; empty while all is well. Does not wait for anything. */
     public List<StoreFault> faults() {
-        return stores.stream()
+        return faultSuppliers.stream()
                 .map(Supplier::get)
                 .flatMap(Optional::stream)
                 .distinct()
@@ -35,8 +35,8 @@ public final class StoreHealth implements Extension {
     }
 
     /** Adds a store; for stores. */
-    public void watch(Supplier<Optional<StoreFault>> store) {
-        stores.add(store);
+    public void watch(Supplier<Optional<StoreFault>> faultSupplier) {
+        faultSuppliers.add(faultSupplier);
     }
 
     private static final class Id extends AbstractExtensionId<StoreHealth> {

@@ -8,7 +8,9 @@ public final class UnknownOutcomeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /** Says what was written, with what the store's client saw. */
-    public UnknownOutcomeException(String what, Throwable cause) {
-        super("It is not known whether " + what + " was stored, as the store did not answer in time.", cause);
+    public UnknownOutcomeException(String description, Throwable cause) {
+        super(
+                "The outcome of writing " + description + " is unknown, because the store did not respond in time.",
+                cause);
     }
 }

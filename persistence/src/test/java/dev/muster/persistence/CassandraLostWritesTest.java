@@ -7,7 +7,7 @@ import com.datastax.oss.driver.api.core.CqlSession;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.EnvelopeStubSerializer.Entry;
-import dev.muster.persistence.cassandra.Sessions;
+import dev.muster.persistence.cassandra.DriverSessions;
 import dev.muster.persistence.cassandra.TestCassandra;
 import java.util.List;
 import org.apache.pekko.actor.ActorSystem;
@@ -24,7 +24,7 @@ class CassandraLostWritesTest extends LostWritesContract {
     @BeforeAll
     static void connect() {
         Config config = TestCassandra.keyspace("losses").withFallback(ConfigFactory.load());
-        cql = Sessions.open(config.getConfig("datastax-java-driver")).join();
+        cql = DriverSessions.open(config.getConfig("datastax-java-driver")).join();
     }
 
     @AfterAll
@@ -50,7 +50,7 @@ class CassandraLostWritesTest extends LostWritesContract {
     }
 
     @Test
-    void another_node_finds_the_loss_that_a_write_has_found() {
+    void another_node_detects_a_loss_that_a_write_discovered() {
         JournalClient writer = writerOf(node(""), 5);
         rollEventsBackTo(3);
         writer.refusal(6);
@@ -59,7 +59,7 @@ class CassandraLostWritesTest extends LostWritesContract {
     }
 
     @Test
-    void a_partition_that_is_lost_with_its_fence_is_a_loss() {
+    void a_missing_partition_is_reported_as_a_loss() {
         JournalClient writer = writerOf(node(""), 5);
         cql.execute("TRUNCATE losses.event");
 
@@ -91,7 +91,7 @@ class CassandraLostWritesTest extends LostWritesContract {
     }
 
     @Test
-    void a_star_accepts_every_loss() {
+    void a_wildcard_accepts_every_loss() {
         ActorSystem node = node("muster.accepted-losses = [\"*\"]");
         writerOf(node, 5);
         deleteRows(1, 2);
@@ -114,7 +114,7 @@ class CassandraLostWritesTest extends LostWritesContract {
     }
 
     @Test
-    void a_type_without_the_fence_on_each_write_reports_no_hole() {
+    void an_unfenced_type_reports_no_hole() {
         ActorSystem node = node("muster.persistence.cassandra.stale-writes-found-at-recovery = [Account]");
         writerOf(node, 2).write(5, List.of(Entry.EVENT));
 

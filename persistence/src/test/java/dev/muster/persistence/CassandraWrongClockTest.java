@@ -8,7 +8,7 @@ import com.datastax.oss.driver.api.core.context.DriverContext;
 import com.datastax.oss.driver.api.core.time.TimestampGenerator;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.persistence.cassandra.Sessions;
+import dev.muster.persistence.cassandra.DriverSessions;
 import dev.muster.persistence.cassandra.TestCassandra;
 import java.time.Duration;
 import java.util.List;
@@ -55,7 +55,7 @@ class CassandraWrongClockTest {
     @BeforeAll
     static void start() {
         Config config = TestCassandra.keyspace("clocks");
-        cql = Sessions.open(config.withFallback(ConfigFactory.load()).getConfig("datastax-java-driver"))
+        cql = DriverSessions.open(config.withFallback(ConfigFactory.load()).getConfig("datastax-java-driver"))
                 .join();
         node = PluginFixture.start(ConfigFactory.parseString("""
                 datastax-java-driver.advanced.timestamp-generator.class = "%s"
@@ -79,7 +79,7 @@ class CassandraWrongClockTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"-P2D", "P2D"})
-    void erasure_removes_the_events_and_spares_the_next_life(Duration skew) {
+    void erasure_removes_the_events_and_keeps_the_next_generation(Duration skew) {
         JournalClient writer = JournalClient.recovered(node, id);
         writer.write(1, List.of("one", "two"));
         SKEW.set(skew);
@@ -92,7 +92,7 @@ class CassandraWrongClockTest {
     }
 
     @Test
-    void erasure_removes_unfenced_events_of_a_node_that_is_ahead() {
+    void erasure_removes_unfenced_events_written_with_a_fast_clock() {
         String unfenced = "Unfenced|" + UUID.randomUUID();
         JournalClient writer = JournalClient.recovered(node, unfenced);
         SKEW.set(Duration.ofDays(2));
@@ -106,7 +106,7 @@ class CassandraWrongClockTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"-P2D", "P2D"})
-    void erasure_removes_a_state_and_spares_the_next_one(Duration skew) {
+    void erasure_removes_a_state_and_keeps_the_next_one(Duration skew) {
         DurableStateUpdateStore<Object> states = LostWritesContract.states(node);
         states.upsertObject(id, 1, "old", "").toCompletableFuture().join();
         SKEW.set(skew);
@@ -121,7 +121,7 @@ class CassandraWrongClockTest {
 
     @ParameterizedTest
     @ValueSource(longs = {7, END_OF_LIFE, Long.MAX_VALUE})
-    void a_deletion_removes_snapshots_of_a_node_that_is_ahead(long upTo) {
+    void a_deletion_removes_snapshots_written_with_a_fast_clock(long upTo) {
         insertSnapshot(3, Duration.ofDays(2));
         insertSnapshot(5, Duration.ZERO);
 
@@ -140,7 +140,7 @@ class CassandraWrongClockTest {
     }
 
     @Test
-    void a_deletion_by_a_node_that_is_ahead_does_not_hide_later_snapshots() {
+    void a_deletion_with_a_fast_clock_does_not_hide_later_snapshots() {
         insertSnapshot(3, Duration.ZERO);
         SKEW.set(Duration.ofDays(2));
         deleteSnapshots(Long.MAX_VALUE);
@@ -174,7 +174,7 @@ class CassandraWrongClockTest {
     }
 
     @Test
-    void saving_a_snapshot_of_an_erased_life_fails() {
+    void saving_a_snapshot_of_an_erased_generation_fails() {
         deleteSnapshots(END_OF_LIFE);
 
         assertThatThrownBy(() -> JournalClient.unrecovered(node, id).saveSnapshot(node, 5))

@@ -1,6 +1,6 @@
 package dev.muster.persistence;
 
-import dev.muster.persistence.plugin.Bookkeeping;
+import dev.muster.persistence.plugin.BookkeepingEntries;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /** Stands in for the sharding module's serializer, which writes both events and bookkeeping. */
@@ -13,12 +13,12 @@ public final class EnvelopeStubSerializer extends SerializerWithStringManifest {
 
     @Override
     public int identifier() {
-        return Bookkeeping.SERIALIZER_ID;
+        return BookkeepingEntries.SERIALIZER_ID;
     }
 
     @Override
     public String manifest(Object value) {
-        return value == Entry.EVENT ? Bookkeeping.EVENT_MANIFEST : "K";
+        return value == Entry.EVENT ? BookkeepingEntries.EVENT_MANIFEST : "K";
     }
 
     @Override
@@ -28,6 +28,6 @@ public final class EnvelopeStubSerializer extends SerializerWithStringManifest {
 
     @Override
     public Object fromBinary(byte[] bytes, String manifest) {
-        return manifest.equals(Bookkeeping.EVENT_MANIFEST) ? Entry.EVENT : Entry.BOOKKEEPING;
+        return manifest.equals(BookkeepingEntries.EVENT_MANIFEST) ? Entry.EVENT : Entry.BOOKKEEPING;
     }
 }

@@ -68,7 +68,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void events_of_an_entity_come_in_their_order_with_what_is_known_of_them() {
+    void delivers_the_events_of_an_entity_in_order_with_their_metadata() {
         Instant before = Instant.now().minusMillis(1);
         Writer a = writer(here, "a");
         Writer b = writer(here, "b");
@@ -88,7 +88,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void what_is_stored_later_comes_too() {
+    void delivers_events_stored_after_the_stream_started() {
         Writer a = writer(here, "a");
         SinkQueueWithCancel<EntityEvent<Object>> reader = read(EventOffset.START);
         a.write(1);
@@ -100,7 +100,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void a_reader_goes_on_after_any_offset_and_misses_nothing() {
+    void a_reader_resumes_from_any_offset_without_missing_events() {
         Writer a = writer(here, "a");
         Writer b = writer(there, "b");
         for (int i = 0; i < 5; i++) {
@@ -118,7 +118,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void what_comes_again_after_an_entity_has_moved_is_known_by_its_number() {
+    void duplicates_after_an_entity_has_moved_are_recognizable_by_sequence_number() {
         Writer a = writer(here, "a");
         a.write(3);
         EntityEvent<Object> last = take(read(EventOffset.START), 3).get(2);
@@ -138,7 +138,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void events_of_other_types_do_not_come() {
+    void does_not_deliver_events_of_other_types() {
         Writer mine = writer(here, "a");
         Writer other = new Writer(here, type + "Other|a");
         Writer shorter = new Writer(here, type.substring(0, type.length() - 1) + "|a");
@@ -172,7 +172,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void nothing_is_missed_while_many_write() throws InterruptedException {
+    void misses_no_event_with_many_concurrent_writers() throws InterruptedException {
         SinkQueueWithCancel<EntityEvent<Object>> reader = read(EventOffset.START);
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
@@ -194,7 +194,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void what_was_deleted_before_it_was_read_shows_as_a_gap() {
+    void events_deleted_before_they_were_read_appear_as_a_gap() {
         Writer a = writer(here, "a");
         a.write(5);
         a.deleteTo(3);
@@ -205,11 +205,11 @@ public abstract class EventLogContract {
         assertThat(events).extracting(EntityEvent::isGap).containsExactly(true, false, false);
         assertThatIllegalStateException()
                 .isThrownBy(() -> events.get(0).event())
-                .withMessageContaining("up to number 3 were deleted");
+                .withMessageContaining("up to sequence number 3 were deleted");
     }
 
     @Test
-    void what_was_deleted_after_it_was_read_is_no_gap() {
+    void events_deleted_after_they_were_read_cause_no_gap() {
         Writer a = writer(here, "a");
         a.write(5);
         EventOffset afterThree = take(read(EventOffset.START), 3).get(2).offset();
@@ -222,7 +222,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void of_an_entity_that_was_erased_a_reader_gets_a_gap_only_if_it_had_not_read_all() {
+    void erasure_causes_a_gap_only_for_a_reader_with_unread_events() {
         Writer a = writer(here, "a");
         a.write(3);
         SinkQueueWithCancel<EntityEvent<Object>> reader = read(EventOffset.START);
@@ -240,7 +240,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void erasing_bookkeeping_behind_the_last_event_is_no_gap_for_a_reader_that_has_the_event() {
+    void erasing_trailing_bookkeeping_causes_no_gap_for_an_up_to_date_reader() {
         Writer a = writer(here, "a");
         a.append(EVENT, BOOKKEEPING);
         EventOffset afterEvent = next(read(EventOffset.START)).offset();
@@ -253,7 +253,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void deleting_only_bookkeeping_is_no_gap() {
+    void deleting_only_bookkeeping_causes_no_gap() {
         Writer a = writer(here, "a");
         a.append(BOOKKEEPING);
         a.append(BOOKKEEPING);
@@ -281,7 +281,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void an_entity_that_is_activated_only_to_be_erased_is_no_gap_for_a_reader_that_has_its_events() {
+    void activating_an_entity_only_to_erase_it_causes_no_gap_for_an_up_to_date_reader() {
         Writer a = writer(here, "a");
         a.append(EVENT, BOOKKEEPING);
         writer(here, "b").write(1);
@@ -319,7 +319,7 @@ public abstract class EventLogContract {
     }
 
     @Test
-    void a_text_that_is_no_offset_fails_the_stream() {
+    void a_malformed_offset_fails_the_stream() {
         SinkQueueWithCancel<EntityEvent<Object>> reader = read(new EventOffset("yesterday"));
 
         assertThat(reader.pull().toCompletableFuture())

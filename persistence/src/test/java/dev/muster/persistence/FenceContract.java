@@ -45,7 +45,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void a_writer_is_refused_and_stops_once_another_has_recovered_its_id() {
+    void a_writer_is_rejected_and_stops_once_another_has_recovered_its_id() {
         ActorRef stale = recovered(first, here, id, List.of());
         store(stale, here, "one");
         ActorRef owner = recovered(second, there, id, List.of("one"));
@@ -66,7 +66,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void a_refused_writer_that_recovers_again_takes_the_fence_back() {
+    void a_rejected_writer_reacquires_the_fence_by_recovering_again() {
         ActorRef before = recovered(first, here, id, List.of());
         ActorRef between = recovered(second, there, id, List.of());
         ActorRef after = recovered(first, here, id, List.of());
@@ -79,7 +79,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void the_fence_of_one_id_does_not_touch_another() {
+    void the_fence_of_one_id_does_not_affect_another() {
         ActorRef other = recovered(first, here, "other-" + id, List.of());
         recovered(first, here, id, List.of());
         recovered(second, there, id, List.of());
@@ -91,7 +91,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void a_journal_forgets_who_has_ended_and_lets_nobody_write_without_a_fence() {
+    void a_journal_drops_stopped_writers_and_rejects_writes_without_a_fence() {
         JournalMetrics metrics = JournalMetrics.of(first);
         List<ActorRef> many = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
@@ -111,7 +111,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void what_was_stored_is_there_when_the_store_is_opened_again() {
+    void stored_events_survive_reopening_the_store() {
         store(recovered(first, here, id, List.of()), here, "one");
         String stored = id;
         TestKit.shutdownActorSystem(first);
@@ -123,7 +123,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void of_two_owners_that_take_the_id_from_each_other_each_event_is_stored_once_or_its_writer_was_told() {
+    void with_two_competing_owners_each_event_is_stored_once_or_its_write_fails() {
         List<String> acknowledged = new ArrayList<>();
         List<String> refused = new ArrayList<>();
         ActorRef stale = recovered(first, here, id, List.of());
@@ -148,7 +148,7 @@ public abstract class FenceContract {
     }
 
     @Test
-    void an_id_that_is_deleted_up_to_a_later_number_counts_on_from_there_and_a_former_owner_is_refused() {
+    void deleting_past_the_highest_number_advances_the_id_and_rejects_the_former_owner() {
         JournalClient former = JournalClient.recovered(first, id);
         former.write(1, List.of("one", "two", "three"));
         JournalClient owner = JournalClient.recovered(second, id, 3);
@@ -164,7 +164,7 @@ public abstract class FenceContract {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 3})
-    void who_looked_for_a_snapshot_before_a_newer_one_replaced_events_does_not_recover_without_them(long from) {
+    void recovery_from_an_outdated_snapshot_fails_if_the_events_it_needs_were_deleted(long from) {
         JournalClient before = JournalClient.recovered(first, id);
         before.write(1, List.of("one", "two", "three", "four", "five"));
         before.saveSnapshot(first, 4);
@@ -172,7 +172,7 @@ public abstract class FenceContract {
 
         Throwable cause = JournalClient.unrecovered(second, id).recoveryFailure(from);
 
-        assertThat(cause).hasMessageContaining("those up to number 3 are deleted, as a newer snapshot has them");
+        assertThat(cause).hasMessageContaining("those up to 3 were deleted because a newer snapshot covers them");
         assertThat(before.refusal(6)).isInstanceOf(FencedException.class);
     }
 

@@ -147,7 +147,7 @@ public abstract class JournalContract {
     }
 
     @Test
-    void replays_nothing_of_an_id_that_never_wrote() {
+    void replays_nothing_for_an_id_without_events() {
         journal.tell(new ReplayMessages(0, ALL, ALL, "never-" + id, receiver.getRef()), ActorRef.noSender());
 
         assertThat(receiver.expectMsgClass(RecoverySuccess.class).highestSequenceNr())
@@ -185,7 +185,7 @@ public abstract class JournalContract {
     }
 
     @Test
-    void replays_the_survivors_from_the_last_deleted() {
+    void replays_the_remaining_events_when_starting_at_the_last_deleted_one() {
         deleteTo(3);
 
         assertThat(replayed(3, ALL, ALL)).containsExactly(4L, 5L);
@@ -206,21 +206,21 @@ public abstract class JournalContract {
     }
 
     @Test
-    void replays_from_the_first_survivor() {
+    void replays_from_the_first_remaining_event() {
         deleteTo(3);
 
         assertThat(replayed(4, ALL, ALL)).containsExactly(4L, 5L);
     }
 
     @Test
-    void replays_survivors_of_a_window_over_a_deleted_prefix() {
+    void replays_the_remaining_events_of_a_range_that_overlaps_a_deleted_prefix() {
         deleteTo(3);
 
         assertThat(replayed(1, 4, ALL)).containsExactly(4L);
     }
 
     @Test
-    void rejects_an_unserializable_event_alone() {
+    void rejects_only_the_unserializable_write() {
         Object unserializable = new Object();
         TestKit answers = tellWrite(List.of(single(6), atomic(event(7, unserializable)), single(8)));
 

@@ -100,7 +100,7 @@ abstract class LostWritesContract {
     }
 
     @Test
-    void deleted_and_erased_events_are_no_loss() {
+    void deleted_and_erased_events_are_not_reported_as_lost() {
         ActorSystem node = node("");
         JournalClient writer = writerOf(node, 5);
         writer.deleteTo(2);
@@ -114,7 +114,7 @@ abstract class LostWritesContract {
     }
 
     @Test
-    void numbers_that_a_plain_actor_skips_after_a_rejected_event_are_no_loss() {
+    void numbers_skipped_by_a_plain_actor_after_a_rejected_event_are_not_reported_as_lost() {
         ActorSystem node = node("");
         JournalClient writer = JournalClient.recovered(node, id);
         writer.write(2, List.of("two"));

@@ -88,7 +88,7 @@ public abstract class SnapshotStoreContract {
     }
 
     @Test
-    void loads_nothing_of_an_unknown_id() {
+    void loads_nothing_for_an_unknown_id() {
         store.tell(new LoadSnapshot("unknown", LATEST, ALL), probe.getRef());
 
         assertThat(probe.expectMsgClass(LoadSnapshotResult.class).snapshot().isEmpty())
@@ -96,7 +96,7 @@ public abstract class SnapshotStoreContract {
     }
 
     @Test
-    void loads_nothing_older_than_all() {
+    void loads_nothing_if_the_time_bound_precedes_all_snapshots() {
         assertThat(load(upTo(ALL, 100), ALL)).isEmpty();
     }
 
@@ -174,7 +174,7 @@ public abstract class SnapshotStoreContract {
     }
 
     @Test
-    void saves_a_large_one() {
+    void saves_a_large_snapshot() {
         String large = "0".repeat(1_000_000);
 
         save(SnapshotMetadata.apply(id, 100), large);

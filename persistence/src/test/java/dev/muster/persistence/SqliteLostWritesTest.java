@@ -18,7 +18,7 @@ class SqliteLostWritesTest extends LostWritesContract {
     Path folder;
 
     @Test
-    void a_hole_that_a_rescue_has_left_is_no_fault() throws SQLException {
+    void a_hole_left_by_a_rescue_raises_no_fault() throws SQLException {
         ActorSystem node = node("");
         writerOf(node, 5);
         execute("UPDATE event SET previous = (SELECT ordinal FROM event WHERE sequence_nr = 1) WHERE sequence_nr = 4");

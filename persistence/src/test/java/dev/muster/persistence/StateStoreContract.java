@@ -65,7 +65,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void what_was_written_last_is_read() {
+    void a_read_returns_the_latest_write() {
         read(store);
         write(store, 1, "one");
         write(store, 2, "two");
@@ -82,7 +82,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void states_of_different_ids_do_not_touch_each_other() {
+    void states_of_different_ids_are_independent() {
         write(store, 1, "mine");
         String mine = id;
         id = "other-" + mine;
@@ -95,7 +95,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void a_revision_that_was_written_before_is_refused_and_nothing_is_written() {
+    void a_repeated_revision_is_rejected_and_not_stored() {
         write(store, 1, "one");
 
         assertThat(refusal(store.upsertObject(id, 1, "again", "")))
@@ -108,7 +108,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void a_revision_that_leaves_a_gap_is_refused_and_nothing_is_written() {
+    void a_revision_that_leaves_a_gap_is_rejected_and_not_stored() {
         write(store, 1, "one");
 
         assertThat(refusal(store.upsertObject(id, 3, "three", ""))).isInstanceOf(RevisionConflictException.class);
@@ -116,7 +116,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void a_deleted_state_is_gone_and_its_revision_goes_on() {
+    void revisions_continue_after_a_state_is_deleted() {
         write(store, 1, "one");
 
         await(store.deleteObject(id, 2));
@@ -129,7 +129,7 @@ public abstract class StateStoreContract {
 
     @Test
     @SuppressWarnings("deprecation") // still part of Pekko's interface
-    void a_deletion_without_a_revision_deletes_whatever_is_there() {
+    void a_deletion_without_a_revision_deletes_the_current_state() {
         write(store, 1, "one");
         write(store, 2, "two");
 
@@ -139,7 +139,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void a_deletion_with_a_stale_revision_is_refused() {
+    void a_deletion_with_a_stale_revision_is_rejected() {
         write(store, 1, "one");
 
         assertThat(refusal(store.deleteObject(id, 1))).isInstanceOf(RevisionConflictException.class);
@@ -147,7 +147,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void a_writer_is_refused_once_another_has_read_the_state() {
+    void a_writer_is_rejected_once_another_has_read_the_state() {
         read(store);
         write(store, 1, "one");
 
@@ -164,7 +164,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void of_two_writers_that_take_turns_each_must_read_again() {
+    void alternating_writers_must_each_read_before_writing_again() {
         read(store);
         read(other);
         read(store);
@@ -177,7 +177,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void refused_writes_are_counted() {
+    void rejected_writes_are_counted() {
         long before = JournalMetrics.of(here).fencedWrites();
         long written = JournalMetrics.of(here).writtenStates();
         write(store, 1, "one");
@@ -191,7 +191,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void an_unserializable_state_is_refused_and_the_one_before_stays() {
+    void an_unserializable_state_is_rejected_and_the_previous_one_is_kept() {
         write(store, 1, "one");
 
         assertThat(refusal(store.upsertObject(id, 2, new Object(), ""))).isInstanceOf(NotSerializableException.class);
@@ -219,7 +219,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void what_was_acknowledged_survives_a_restart() {
+    void acknowledged_states_survive_a_restart() {
         write(store, 1, "one");
         PluginFixture.stop(here);
         PluginFixture.stop(there);
@@ -246,7 +246,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void the_scala_side_reads_what_the_java_side_wrote() throws Exception {
+    void the_scala_api_reads_states_written_through_the_java_api() throws Exception {
         write(store, 1, "one");
         org.apache.pekko.persistence.state.scaladsl.DurableStateUpdateStore<Object> reader =
                 DurableStateStoreRegistry.get(here).durableStateStoreFor("");

@@ -45,7 +45,7 @@ public abstract class WitnessContract {
     }
 
     @Test
-    void of_two_who_write_after_the_same_record_one_does_and_the_other_is_told_which() {
+    void one_of_two_competing_updates_wins_and_the_loser_receives_its_record() {
         Witness first = witness(firstSystem, "raced");
         Witness second = witness(secondSystem, "raced");
         assertThat(await(first.read())).isEqualTo(ClusterRecord.NONE);
@@ -62,7 +62,7 @@ public abstract class WitnessContract {
     }
 
     @Test
-    void clusters_of_other_names_have_other_records() {
+    void each_cluster_name_has_its_own_record() {
         ClusterRecord one = ClusterRecord.NONE.next(1, members(A), List.of());
         await(witness(firstSystem, "one").replace(one));
 

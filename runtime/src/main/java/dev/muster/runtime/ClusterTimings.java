@@ -7,7 +7,7 @@ import java.time.Duration;
  * {@code muster.swim} in membership's {@code reference.conf}; when it is downed, see {@code muster.downing} there.
  *
  * @param gossipInterval how often members exchange their view, and how often the leader acts on it
- * @param heartbeatInterval how often Pekko's own heartbeats try the direct link to a neighbour; shorter than
+ * @param heartbeatInterval how often Pekko's own heartbeats try the direct link to a neighbor; shorter than
  *     {@code acceptablePause}
  * @param acceptablePause how long these may be missing before the direct link is in doubt; longer than the longest garbage
  *     collection and scheduling pause to be expected
@@ -41,10 +41,10 @@ public record ClusterTimings(
         }
     }
 
-    private static void requireLonger(String name, Duration value, String bound, Duration least) {
-        if (value.compareTo(least) <= 0) {
+    private static void requireLonger(String name, Duration value, String boundName, Duration boundValue) {
+        if (value.compareTo(boundValue) <= 0) {
             throw new IllegalArgumentException(
-                    name + " must be longer than " + bound + ", was " + value + " <= " + least);
+                    name + " must be longer than " + boundName + ", was " + value + " <= " + boundValue);
         }
     }
 }

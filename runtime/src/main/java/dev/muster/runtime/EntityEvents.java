@@ -41,8 +41,8 @@ public final class EntityEvents<V> {
     }
 
     /** Those of some entities only, so that several readers can share the work: {@code in(Slices.share(0, 3))}. */
-    public EntityEvents<V> in(Slices some) {
-        return new EntityEvents<>(log, sharding, type, some);
+    public EntityEvents<V> in(Slices selectedSlices) {
+        return new EntityEvents<>(log, sharding, type, selectedSlices);
     }
 
     /**

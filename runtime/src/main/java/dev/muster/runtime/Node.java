@@ -131,7 +131,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if this node was not started with it
      */
     public EventConsumer consumer(String name) {
-        return components.consumers().consumer(this, name);
+        return components.consumers().getConsumer(this, name);
     }
 
     /** Locks and semaphores with fencing tokens. Needs {@link Builder#coordination}. */
@@ -260,7 +260,7 @@ public final class Node implements AutoCloseable {
      * node leaves.
      */
     public Pages pages() {
-        return components.pages().embedded(this);
+        return components.pages().getOrCreateEmbeddedPages(this);
     }
 
     /** What the node counts and measures, as {@code /metrics} shows it. */
@@ -269,11 +269,11 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Has {@code caller}, such as the application's own server, closed before the node begins to leave, by {@link #close} or as the JVM ends. So what it
+     * Has {@code resource}, such as the application's own server, closed before the node begins to leave, by {@link #close} or as the JVM ends. So what it
      * is still doing gets its answers. The last one added is closed first; none may close the node. Together they have twenty seconds.
      */
-    public void closeFirst(AutoCloseable caller) {
-        components.shutdown().closeFirst(caller);
+    public void closeFirst(AutoCloseable resource) {
+        components.shutdown().closeFirst(resource);
     }
 
     /**
@@ -351,14 +351,14 @@ public final class Node implements AutoCloseable {
         }
 
         /** The folder of the file in which the nodes of one machine keep events and states. */
-        public Builder data(Path folder) {
-            return set("muster.data", folder.toString());
+        public Builder data(Path directory) {
+            return set("muster.data", directory.toString());
         }
 
         /**
          * Keeps events and states in Cassandra, so that nodes on any machine share them.
          *
-         * @param datacenter Cassandra's name for the data centre of this node
+         * @param datacenter Cassandra's name for the data center of this node
          * @param servers some of the servers there, as {@code host:port}
          */
         public Builder cassandra(String datacenter, String... servers) {
@@ -439,13 +439,13 @@ public final class Node implements AutoCloseable {
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
-            return add(ConsumerDefinition.intoEntities(name, type, function));
+            return addConsumer(ConsumerDefinition.forEntities(name, type, function));
         }
 
         /** Writes to an SQL database because of events of entities; see {@link Sql}. */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Sql<V> database) {
-            return add(ConsumerDefinition.intoSql(name, type, database));
+            return addConsumer(ConsumerDefinition.forSql(name, type, database));
         }
 
         /**
@@ -454,10 +454,10 @@ public final class Node implements AutoCloseable {
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
-            return add(ConsumerDefinition.calling(name, type, function));
+            return addConsumer(ConsumerDefinition.forFunction(name, type, function));
         }
 
-        private Builder add(ConsumerDefinition<?> consumer) {
+        private Builder addConsumer(ConsumerDefinition<?> consumer) {
             declarations = declarations.withConsumer(consumer);
             return this;
         }
@@ -484,7 +484,7 @@ public final class Node implements AutoCloseable {
             return set("muster.weight", weight);
         }
 
-        /** What this node fails together with, such as a rack or a data centre; each zone hosts what its nodes weigh. */
+        /** What this node fails together with, such as a rack or a data center; each zone hosts what its nodes weigh. */
         public Builder zone(String zone) {
             return set("muster.zone", zone);
         }

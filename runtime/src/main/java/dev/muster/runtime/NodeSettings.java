@@ -3,8 +3,8 @@ package dev.muster.runtime;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.address.HostName;
-import dev.muster.sharding.placement.Host;
 import dev.muster.sharding.placement.HostRoles;
+import dev.muster.sharding.placement.PlacementHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -51,10 +51,10 @@ public record NodeSettings(
                 throw new IllegalArgumentException(
                         "muster.roles must be 1 to 64 letters, digits, dots or dashes each, was '" + role + "'");
             }
-            if (HostRoles.isOne(role)) {
+            if (HostRoles.isWeightOrZoneRole(role)) {
                 throw new IllegalArgumentException(
-                        "muster.roles must not say a weight or a zone, which muster.weight and"
-                                + " muster.zone do, was '" + role + "'");
+                        "muster.roles must not contain a weight or a zone (set muster.weight or "
+                                + "muster.zone instead), was '" + role + "'");
             }
         }
     }
@@ -79,15 +79,16 @@ public record NodeSettings(
             boolean isInsecure) {
         /** Checks every value. */
         public Network {
-            Map<ContactPoint, String> places = new LinkedHashMap<>();
-            boolean isAnyGood = seeds.stream()
-                    .anyMatch(seed -> !AddressLine.read(seed).contacts().isEmpty());
+            Map<ContactPoint, String> seedsByAddress = new LinkedHashMap<>();
+            boolean hasValidSeed = seeds.stream()
+                    .anyMatch(seed -> !AddressLine.parse(seed).contacts().isEmpty());
             for (String seed : seeds) {
-                addressesIn(seed, isAnyGood)
-                        .forEach(contact -> places.putIfAbsent(HostName.normal(contact), contact.toString()));
+                parseSeed(seed, hasValidSeed)
+                        .forEach(contact ->
+                                seedsByAddress.putIfAbsent(HostName.canonicalize(contact), contact.toString()));
             }
-            seeds = List.copyOf(places.values());
-            requireFit(seeds, discovery);
+            seeds = List.copyOf(seedsByAddress.values());
+            requireConsistentDiscovery(seeds, discovery);
             if (joinTimeout.toMillis() < 1_000 || joinTimeout.toMinutes() > 10) {
                 throw new IllegalArgumentException(
                         "muster.join-timeout must be between 1 s and 10 min, was " + joinTimeout.toMillis() + " ms");
@@ -110,31 +111,31 @@ public record NodeSettings(
             }
         }
 
-        private static void requireFit(List<String> seeds, Discovery discovery) {
+        private static void requireConsistentDiscovery(List<String> seeds, Discovery discovery) {
             if (discovery.method() != Discovery.Method.SEEDS && !seeds.isEmpty()) {
                 throw new IllegalArgumentException(
                         "muster.seeds must be empty unless muster.discovery.method is seeds, was " + seeds);
             }
-            int most = Math.max(1, seeds.size());
-            if (discovery.method() == Discovery.Method.SEEDS && discovery.initialNodes() > most) {
+            int maxInitialNodes = Math.max(1, seeds.size());
+            if (discovery.method() == Discovery.Method.SEEDS && discovery.initialNodes() > maxInitialNodes) {
                 throw new IllegalArgumentException("muster.initial-nodes must be at most the number of muster.seeds, "
-                        + most + ", was " + discovery.initialNodes());
+                        + maxInitialNodes + ", was " + discovery.initialNodes());
             }
         }
 
         /** Beside others, a name that no node can have does no harm, and former releases took it. */
-        private static List<ContactPoint> addressesIn(String seed, boolean isAnyGood) {
-            AddressLine read = AddressLine.read(seed);
-            if (isAnyGood && read.faults().equals(AddressLine.notForUri(seed))) {
+        private static List<ContactPoint> parseSeed(String seed, boolean hasValidSeed) {
+            AddressLine parsed = AddressLine.parse(seed);
+            if (hasValidSeed && parsed.errors().equals(AddressLine.invalidUriHostErrors(seed))) {
                 return List.of();
             }
-            if (!read.faults().isEmpty() || read.contacts().isEmpty()) {
+            if (!parsed.errors().isEmpty() || parsed.contacts().isEmpty()) {
                 throw new IllegalArgumentException("muster.seeds "
-                        + (read.faults().isEmpty()
+                        + (parsed.errors().isEmpty()
                                 ? "must be host:port each, was '" + seed + "'"
-                                : read.faults().get(0)));
+                                : parsed.errors().get(0)));
             }
-            return read.contacts();
+            return parsed.contacts();
         }
     }
 
@@ -154,15 +155,16 @@ public record NodeSettings(
         /** Checks every value. */
         public Address {
             requireHost("muster.host", host);
-            if (!HostName.of(host).fitsUri()) {
-                throw new IllegalArgumentException(
-                        "muster.host must be an address or " + AddressLine.URI_RULE + ", was '" + host + "'");
+            if (!HostName.of(host).isValidInUri()) {
+                throw new IllegalArgumentException("muster.host must be an address or "
+                        + AddressLine.HOST_NAME_REQUIREMENT + ", was '" + host + "'");
             }
             requireBetween("muster.port", port, 0, 65535);
             requireBetween("muster.bind-port", bindPort, -1, 65535);
             if (bindPort == 0 && port != 0) {
-                throw new IllegalArgumentException("muster.bind-port must be -1 or between 1 and 65535 unless"
-                        + " muster.port is 0, as nobody could know a free one, was 0");
+                throw new IllegalArgumentException(
+                        "muster.bind-port must be -1 or between 1 and 65535 unless muster.port is 0, because "
+                                + "other nodes cannot reach a random port, was 0");
             }
             bindHost = bindHost.isEmpty() ? host : bindHost;
             bindPort = bindPort < 0 ? port : bindPort;
@@ -240,7 +242,7 @@ public record NodeSettings(
      *     time when members come and go; 1 to 4096, default 20. That of the oldest member counts
      * @param weight {@code muster.weight}: the node's share compared with other nodes, 1 to 100; a node of weight 2 hosts
      *     twice as many shards as one of weight 1; default 1
-     * @param zone {@code muster.zone}: what the node fails together with, such as a rack or a data centre: 1 to 64 letters,
+     * @param zone {@code muster.zone}: what the node fails together with, such as a rack or a data center: 1 to 64 letters,
      *     digits, dots, dashes or underscores; empty, the default, for none. Each zone hosts what its nodes weigh
      */
     public record Hosting(int shards, int movesAtOnce, int weight, String zone) {
@@ -257,7 +259,7 @@ public record NodeSettings(
 
         /** The weight and the zone as roles of the member. */
         public SortedSet<String> roles() {
-            return HostRoles.of(new Host("any", weight, zone));
+            return HostRoles.toRoles(new PlacementHost("any", weight, zone));
         }
     }
 
@@ -297,8 +299,8 @@ public record NodeSettings(
             names.forEach(name -> requireHost("muster.web-names", name));
             if (!isLoopback(host) && !isInsecure) {
                 throw new IllegalArgumentException(
-                        "muster.web-host must be a loopback address unless muster.web-insecure is true,"
-                                + " as the pages are neither encrypted nor protected, was " + host);
+                        "muster.web-host must be a loopback address unless muster.web-insecure is "
+                                + "true, because the web server has no TLS and most routes need no token, was " + host);
             }
         }
     }
@@ -317,9 +319,9 @@ public record NodeSettings(
         }
     }
 
-    private static void requireBetween(String key, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(key + " must be between " + least + " and " + most + ", was " + value);
+    private static void requireBetween(String key, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(key + " must be between " + min + " and " + max + ", was " + value);
         }
     }
 }

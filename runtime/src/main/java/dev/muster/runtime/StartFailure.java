@@ -12,12 +12,12 @@ public final class StartFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /** A failure without a deeper cause. */
-    public StartFailure(String sentence) {
-        this(sentence, null);
+    public StartFailure(String message) {
+        this(message, null);
     }
 
     /** A failure that was found by another exception. */
-    public StartFailure(String sentence, @Nullable Throwable cause) {
-        super(sentence, cause);
+    public StartFailure(String message, @Nullable Throwable cause) {
+        super(message, cause);
     }
 }

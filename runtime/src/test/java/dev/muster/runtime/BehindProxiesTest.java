@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.Member;
-import dev.muster.runtime.shutdown.Closing;
+import dev.muster.runtime.shutdown.ResourceStack;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class BehindProxiesTest {
             List.of("muster.downing.local.stable-after", "muster.downing.local.give-up-after");
     private static final String DIRECT = "muster.downing.direct-connections";
 
-    private final Closing closing = new Closing();
+    private final ResourceStack resources = new ResourceStack();
     private final List<Node> nodes = new ArrayList<>();
     private final List<Relay> proxies = new ArrayList<>();
 
@@ -38,14 +38,14 @@ class BehindProxiesTest {
             Node.Builder builder = Node.named("proxies").data(data);
             if (left <= withProxy) {
                 int bound = NodeStartTest.freePort();
-                Relay proxy = closing.add(Relay.between(0, bound));
+                Relay proxy = resources.add(Relay.between(0, bound));
                 proxies.add(proxy);
                 builder.host("127.0.0.1").port(proxy.port()).bind("127.0.0.1", bound);
             }
             if (!nodes.isEmpty()) {
                 builder.seeds(nodes.get(0).self().node().address());
             }
-            nodes.add(closing.add(builder.start()));
+            nodes.add(resources.add(builder.start()));
         }
         await().atMost(LONG).until(this::areAllWell);
     }
@@ -55,13 +55,13 @@ class BehindProxiesTest {
         PATIENCE.forEach(System::clearProperty);
         System.clearProperty(DIRECT);
         ConfigFactory.invalidateCaches();
-        closing.close();
+        resources.close();
     }
 
     /** In the last row the node knows nothing of its proxy, as in a service mesh, so only the setting of the others protects it. */
     @ParameterizedTest(name = "{0} of three behind a proxy with direct-connections = {1}, the others with {2}")
     @CsvSource({"3, auto, auto", "1, auto, auto", "1, on, off"})
-    void a_proxy_that_hangs_or_refuses_and_restarts_removes_nobody(
+    void no_member_is_removed_when_a_proxy_hangs_or_refuses_connections_and_restarts(
             int withProxy, String directWith, String directWithout, @TempDir Path data) throws IOException {
         start(data, withProxy, directWith, directWithout);
         Relay proxy = proxies.get(withProxy - 1);

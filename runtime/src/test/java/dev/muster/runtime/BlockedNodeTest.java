@@ -27,7 +27,7 @@ class BlockedNodeTest {
     }
 
     @Test
-    void readiness_and_metrics_name_blocked_handlers_at_the_limit() {
+    void readiness_and_metrics_report_blocked_handlers_at_the_limit() {
         Semaphore database = new Semaphore(0);
         Map<String, Integer> settings = Map.of(
                 "muster.blocking.max-handlers",
@@ -63,7 +63,7 @@ class BlockedNodeTest {
     }
 
     @Test
-    void a_limit_out_of_range_is_refused() {
+    void rejects_a_limit_that_is_out_of_range() {
         Node.Builder builder = Node.named("blocked").settings(Map.of("muster.blocking.max-handlers", 0));
 
         assertThatThrownBy(builder::start)

@@ -46,7 +46,7 @@ class CallersTest {
 
     @ParameterizedTest
     @EnumSource
-    void the_application_is_closed_while_the_node_answers_and_is_not_ready(End end) {
+    void hooks_run_while_the_node_still_serves_but_reports_not_ready(End end) {
         List<Object> seen = new CopyOnWriteArrayList<>();
         try (Node node = doors().start()) {
             await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
@@ -61,7 +61,7 @@ class CallersTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_page_that_has_begun_is_answered_and_a_new_one_is_refused(End end) {
+    void an_http_request_in_progress_completes_and_a_new_one_is_rejected(End end) {
         CompletableFuture<Void> begun = new CompletableFuture<>();
         CompletableFuture<Void> goOn = new CompletableFuture<>();
         Node.Builder pages = doors().web(
@@ -87,7 +87,7 @@ class CallersTest {
     }
 
     @Test
-    void what_was_asked_before_the_close_is_answered() {
+    void asks_sent_before_close_get_their_replies() {
         List<CompletableFuture<String>> answers;
         try (Node node = doors().shards(16).start()) {
             knock(node, "front").join();

@@ -25,7 +25,7 @@ class ChangedStateTest {
     private Path data;
 
     @Test
-    void the_new_component_has_what_all_events_say() throws Exception {
+    void a_new_state_component_is_rebuilt_from_all_events() throws Exception {
         fill(PATIENT);
 
         try (Node node = start(Purse.class, Purse::new)) {
@@ -34,7 +34,7 @@ class ChangedStateTest {
     }
 
     @Test
-    void where_events_are_deleted_the_entity_asks_for_upcastState_and_goes_on_with_it() throws Exception {
+    void an_entity_with_deleted_events_requires_upcastState_and_recovers_with_it() throws Exception {
         fill(PATIENT.withKeptEvents(3));
 
         try (Node node = start(Purse.class, Purse::new)) {

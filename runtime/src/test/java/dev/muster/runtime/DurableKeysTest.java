@@ -10,9 +10,9 @@ import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
 import dev.muster.membership.Membership;
 import dev.muster.membership.NodeLease;
-import dev.muster.runtime.durable.JournalLog;
+import dev.muster.runtime.durable.JournalDurableLog;
 import dev.muster.runtime.shutdown.NodeShutdown;
-import dev.muster.runtime.startup.Launch;
+import dev.muster.runtime.startup.StartupPlan;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -40,7 +40,7 @@ class DurableKeysTest {
     }
 
     @Test
-    void durable_keys_are_there_when_the_next_cluster_has_started_and_nothing_else_is() {
+    void only_durable_keys_survive_a_cluster_restart() {
         try (Node first = shop().start();
                 Node second = shop().seeds(first.self().node().address()).start()) {
             for (Node node : List.of(first, second)) {
@@ -69,12 +69,12 @@ class DurableKeysTest {
             assertThat(next.counters().get("passing").value()).isZero();
             assertThat(next.presence("stats/room").list()).isEmpty();
             assertThatThrownBy(() -> next.counters().get("stats/clicks").read(Level.STORED, PATIENCE))
-                    .hasMessageContaining("for flush only");
+                    .hasMessageContaining("which only flush supports");
         }
     }
 
     @Test
-    void a_writer_that_has_lost_its_fence_takes_it_again() throws SQLException {
+    void a_writer_reacquires_a_lost_journal_fence() throws SQLException {
         try (Node node = shop().start()) {
             assertThat(node.flush(Level.STORED, PATIENCE)).succeedsWithin(PATIENCE);
             assertThat(update("UPDATE entity SET epoch = epoch + 1 WHERE persistence_id = 'muster:durable-keys:shop'"))
@@ -90,7 +90,7 @@ class DurableKeysTest {
     }
 
     @Test
-    void a_log_that_cannot_be_read_stops_the_start_and_stays_as_it_is() throws SQLException {
+    void an_unreadable_log_fails_the_start_and_is_left_unchanged() throws SQLException {
         try (Node node = shop().start()) {
             assertThat(node.flush(Level.STORED, PATIENCE)).succeedsWithin(PATIENCE);
         }
@@ -98,24 +98,25 @@ class DurableKeysTest {
 
         assertThatThrownBy(shop()::start)
                 .isInstanceOf(StartFailure.class)
-                .hasMessageStartingWith("durable keys cannot be read: their log is damaged, or of a later release");
+                .hasMessageStartingWith(
+                        "Durable keys cannot be read: their log is corrupt or was written by a later release");
 
         assertThat(update("DELETE FROM event WHERE payload = x'02'")).isPositive();
     }
 
     @Test
-    void a_node_without_durable_keys_does_not_pretend_to_store() {
+    void a_flush_to_the_store_fails_on_a_node_without_durable_keys() {
         try (Node node = Node.named("shop").data(folder).start()) {
             assertThatThrownBy(() -> node.flush(Level.STORED, PATIENCE)).hasMessageContaining("muster.durable-keys");
         }
     }
 
     @Test
-    void what_is_no_prefix_stops_the_start() {
+    void an_invalid_prefix_fails_the_start() {
         for (String wrong : List.of("", "a*b", "x".repeat(129))) {
             assertThatThrownBy(shop().durableKeys(wrong)::start)
                     .isInstanceOf(StartFailure.class)
-                    .hasMessageStartingWith("muster.durable-keys must have beginnings of keys");
+                    .hasMessageStartingWith("muster.durable-keys must contain key prefixes");
         }
     }
 
@@ -128,8 +129,8 @@ class DurableKeysTest {
     }
 
     @Test
-    void a_node_that_stops_while_it_waits_for_durable_keys_does_not_wait_on() {
-        Config config = Launch.of(
+    void a_node_that_is_stopped_stops_waiting_for_durable_keys() {
+        Config config = StartupPlan.create(
                         Map.of(
                                 "muster.cluster-name",
                                 "shop",
@@ -141,11 +142,11 @@ class DurableKeysTest {
                         List.of())
                 .config();
         ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "muster", config);
-        JournalLog log = new JournalLog(system, NodeLease.of(system), "shop");
+        JournalDurableLog log = new JournalDurableLog(system, NodeLease.of(system), "shop");
         CompletionStage<Void> restored = Crdts.start(system, Membership.start(system), CrdtSettings.local(), log)
                 .restored(Duration.ofDays(1));
 
-        NodeShutdown.leave(system, PATIENCE);
+        NodeShutdown.leaveAndTerminate(system, PATIENCE);
 
         assertThat(restored).failsWithin(PATIENCE).withThrowableThat().withMessageContaining("downed or stopped");
     }

@@ -24,7 +24,7 @@ class EntityEventsTest {
     private Path data;
 
     @Test
-    void events_that_an_earlier_release_stored_are_replayed_and_read_in_their_present_form() throws Exception {
+    void events_of_an_earlier_release_are_replayed_and_read_in_the_current_schema() throws Exception {
         EventOffset before;
         try (Node node = Node.named("demo")
                 .data(data)
@@ -52,7 +52,7 @@ class EntityEventsTest {
     }
 
     @Test
-    void events_that_a_snapshot_contains_are_deleted_but_for_those_to_be_kept() throws Exception {
+    void events_covered_by_a_snapshot_are_deleted_except_for_the_retained_ones() throws Exception {
         EntitySettings thrifty =
                 PATIENT.withSnapshotEvery(10).withKeptEvents(3).withPassivateAfter(Duration.ofMillis(50));
         try (Node node = Node.named("demo")
@@ -82,7 +82,7 @@ class EntityEventsTest {
     }
 
     @Test
-    void stored_answers_outlive_a_stop_of_the_cluster_and_are_no_events() throws Exception {
+    void stored_replies_survive_a_cluster_restart_and_are_not_read_as_events() throws Exception {
         try (Node node = Node.named("demo")
                 .data(data)
                 .entity(Till.class, Till::new, PATIENT)

@@ -34,7 +34,7 @@ class EntityMdcTest {
     }
 
     @Test
-    void what_an_entity_logs_names_it_and_its_node_also_after_logback_was_configured_anew() throws Exception {
+    void the_mdc_has_the_entity_and_node_even_after_logback_is_reconfigured() throws Exception {
         try (Node node = Node.named("talkers").entity(Talker.class, Talker::new).start()) {
             listen();
             say(node, "first\nERROR forged", "one");

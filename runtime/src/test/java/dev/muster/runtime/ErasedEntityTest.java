@@ -52,7 +52,7 @@ class ErasedEntityTest {
     }
 
     @Test
-    void the_id_lives_anew_and_readers_that_come_later_see_a_gap() throws Exception {
+    void an_erased_id_can_be_reused_and_later_readers_see_a_gap() throws Exception {
         try (Node node = confidants().start()) {
             tell(node, "ann", 7);
 
@@ -76,7 +76,7 @@ class ErasedEntityTest {
     }
 
     @Test
-    void a_snapshot_that_a_former_owner_saves_after_the_erasure_counts_for_nothing() throws Exception {
+    void a_snapshot_saved_by_a_former_owner_after_the_erasure_is_ignored() throws Exception {
         try (Node node = confidants().start()) {
             tell(node, "ann", 3);
             await().atMost(PATIENCE)
@@ -101,7 +101,7 @@ class ErasedEntityTest {
     }
 
     @Test
-    void a_remembered_entity_that_was_erased_does_not_come_back_and_its_id_is_on_no_list() throws Exception {
+    void an_erased_remembered_entity_is_neither_reactivated_nor_listed() throws Exception {
         try (Node node = confidants().start()) {
             tell(node, "ann", 1);
             tell(node, "bob", 1);

@@ -33,7 +33,7 @@ class FormationTest {
 
     @Test
     @Tag("slow")
-    void nodes_that_are_named_in_a_file_form_one_cluster_and_one_that_is_not_joins_it(@TempDir Path folder)
+    void nodes_in_a_discovery_file_form_one_cluster_and_an_unlisted_node_joins_it(@TempDir Path folder)
             throws IOException {
         List<String> addresses = freeAddresses(3);
         Path contacts = Files.writeString(
@@ -49,7 +49,7 @@ class FormationTest {
 
     @Test
     @Tag("slow")
-    void a_node_that_sees_too_few_contact_points_forms_nothing_and_says_what_it_waits_for() throws IOException {
+    void a_node_with_too_few_contact_points_forms_no_cluster_and_reports_why() throws IOException {
         List<String> seeds = freeAddresses(2);
 
         assertThatThrownBy(() -> at(seeds.get(0))
@@ -58,13 +58,14 @@ class FormationTest {
                         .start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("no seed of " + seeds.get(1) + " answered within 4 s")
-                .hasMessageContaining("this node sees 1 of the 2 contact points that are needed (initial-nodes);"
-                        + " nobody is seen at [" + seeds.get(1) + "]");
+                .hasMessageContaining(
+                        "this node sees 1 of the 2 required contact points (initial-nodes); no node was found at ["
+                                + seeds.get(1) + "]");
     }
 
     @Test
     @Tag("slow")
-    void a_source_of_contact_points_that_does_not_answer_is_named(@TempDir Path folder) throws IOException {
+    void the_start_failure_names_a_discovery_source_that_does_not_respond(@TempDir Path folder) throws IOException {
         Path missing = folder.resolve("contacts");
 
         assertThatThrownBy(() -> at(freeAddresses(1).get(0))
@@ -74,7 +75,7 @@ class FormationTest {
                         .start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("this node could not form a cluster within 4 s")
-                .hasMessageContaining("cannot read contact points from " + missing)
+                .hasMessageContaining("failed to read contact points from [" + missing + "]")
                 .hasMessageNotContaining("overloaded");
     }
 

@@ -7,7 +7,7 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.runtime.config.SettingsReader;
-import dev.muster.runtime.join.Joining;
+import dev.muster.runtime.join.ClusterJoiner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ class JoiningTest {
     private static final ContactPoint SELF = new ContactPoint("127.0.0.1", 7_000);
 
     @Test
-    void a_node_without_seeds_is_its_own_and_only_contact_point() {
+    void a_node_without_seeds_uses_itself_as_the_only_contact_point() {
         FormationSettings formation = formationOf("");
 
         assertThat(formation.source()).isEqualTo(new ContactSource.Listed(new TreeSet<>(List.of(SELF))));
@@ -26,7 +26,7 @@ class JoiningTest {
     }
 
     @Test
-    void more_than_half_of_the_seeds_are_needed_unless_a_number_is_set() {
+    void initial_nodes_defaults_to_a_majority_of_the_seeds() {
         String seeds = "seeds = [\"a:1\", \"b:1\", \"c:1\", \"d:1\"]";
 
         assertThat(formationOf(seeds).initialNodes()).isEqualTo(3);
@@ -34,7 +34,7 @@ class JoiningTest {
     }
 
     @Test
-    void a_name_is_asked_for_nodes_at_its_port_or_else_at_the_own() {
+    void dns_discovery_uses_the_configured_port_or_else_the_port_of_this_node() {
         String dns = "discovery { method = dns, dns-name = nodes, interval = 3s }, initial-nodes = 2";
 
         assertThat(formationOf(dns).source()).isEqualTo(new ContactSource.Dns("nodes", 7_000));
@@ -44,7 +44,7 @@ class JoiningTest {
     }
 
     @Test
-    void a_file_is_read_and_the_profile_sets_the_pace() {
+    void file_discovery_uses_the_timings_of_the_profile() {
         FormationSettings formation =
                 formationOf("discovery { method = file, file = nodes.txt }, initial-nodes = 2, profile = lan");
 
@@ -55,12 +55,12 @@ class JoiningTest {
 
     private static FormationSettings formationOf(String settings) {
         NodeSettings read = SettingsReader.read(
-                SettingsReader.ofClassPath()
+                SettingsReader.fromClassPath()
                         .merge(
                                 ConfigFactory.parseString("muster { cluster-name = demo, " + settings + " }"),
                                 ConfigFactory.empty(),
                                 Map.of()),
                 null);
-        return Joining.formationOf(read, SELF);
+        return ClusterJoiner.formationSettings(read, SELF);
     }
 }

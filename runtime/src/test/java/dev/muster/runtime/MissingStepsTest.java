@@ -11,7 +11,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.release.Releases;
+import dev.muster.sharding.release.ReleaseManager;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Queue;
@@ -34,7 +34,7 @@ class MissingStepsTest {
     }
 
     @Test
-    void a_node_names_the_steps_that_it_has_lost_before_any_workflow_is_in_memory(@TempDir Path data) {
+    void a_node_reports_missing_workflow_steps_before_any_workflow_is_activated(@TempDir Path data) {
         try (Node node = start(data, "approval")) {
             node.entity(Trip.class, "t").await(Trip.start(new Trip.Plan()));
         }
@@ -46,7 +46,7 @@ class MissingStepsTest {
             }
         };
         appender.start();
-        Logger log = (Logger) LoggerFactory.getLogger(Releases.class);
+        Logger log = (Logger) LoggerFactory.getLogger(ReleaseManager.class);
         log.setLevel(Level.WARN);
         log.addAppender(appender);
 

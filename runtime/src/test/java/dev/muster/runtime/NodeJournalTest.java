@@ -46,7 +46,7 @@ class NodeJournalTest {
 
     @Test
     @Tag("slow")
-    void a_journal_that_goes_away_before_anything_is_stored_is_missed_and_no_other_made() throws IOException {
+    void a_journal_removed_before_the_first_write_is_reported_and_not_recreated() throws IOException {
         Path data = folder.resolve("data");
         try (Node node = tallies(data).start()) {
             await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
@@ -58,7 +58,7 @@ class NodeJournalTest {
                     .returns("journal-writable", Readiness.Fault::check)
                     .extracting(Readiness.Fault::detail)
                     .asString()
-                    .contains("was moved or deleted while this node serves it");
+                    .contains("was moved or deleted while this node is using it");
             assertThatThrownBy(() -> add(node)).hasStackTraceContaining("was moved or deleted");
             assertThat(data).doesNotExist();
             Files.move(away, data);

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.runtime.node.Version;
+import dev.muster.runtime.node.MusterVersion;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
@@ -46,7 +46,7 @@ class NodeLogTest {
     }
 
     @Test
-    void a_misspelt_system_property_is_named_and_the_node_starts() {
+    void a_misspelled_system_property_causes_a_warning_and_the_node_starts() {
         System.setProperty("muster.join-timeuot", "5s");
         ConfigFactory.invalidateCaches();
         try {
@@ -59,12 +59,12 @@ class NodeLogTest {
         assertThat(lines)
                 .filteredOn(line -> line.getLevel().equals(Level.WARN))
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .containsOnlyOnce(
-                        "the system property muster.join-timeuot is no setting of Muster; did you mean muster.join-timeout?");
+                .containsOnlyOnce("The system property muster.join-timeuot matches no Muster setting; did you "
+                        + "mean muster.join-timeout?");
     }
 
     @Test
-    void a_start_and_an_orderly_end_are_told_without_a_warning_or_a_word_of_pekko() {
+    void a_start_and_a_graceful_stop_log_no_warning_and_no_pekko_message() {
         String here;
         String there;
         try (Node first = tallies().start()) {
@@ -84,9 +84,9 @@ class NodeLogTest {
                 lines.stream().map(ILoggingEvent::getFormattedMessage).toList();
         assertThat(told)
                 .contains(
-                        "Muster " + Version.text() + " starts at " + here
+                        "Starting Muster " + MusterVersion.current() + " at " + here
                                 + " in the cluster [demo], profile local, journal " + journal + " (new)",
-                        "Muster " + Version.text() + " starts at " + there
+                        "Starting Muster " + MusterVersion.current() + " at " + there
                                 + " in the cluster [demo], profile local, journal " + journal + " (1 entity)",
                         "[" + there + "] is up; members: 2",
                         "[" + there + "] has left; members: 1");

@@ -50,7 +50,7 @@ class NodeStartTest {
     }
 
     @Test
-    void a_node_that_stops_as_soon_as_it_is_up_has_not_started() {
+    void the_start_fails_if_the_node_stops_as_soon_as_it_is_up() {
         Node.Builder doomed = Node.named("doomed")
                 .web(
                         0,
@@ -65,7 +65,7 @@ class NodeStartTest {
     }
 
     @Test
-    void a_node_alone_is_live_and_ready_and_publishes_figures() throws Exception {
+    void a_single_node_is_live_and_ready_and_publishes_metrics() throws Exception {
         assertThat(seed.self().status()).isEqualTo(dev.muster.membership.Member.Status.UP);
         assertThat(get("/live").statusCode()).isEqualTo(200);
         await().atMost(PATIENCE)
@@ -110,16 +110,16 @@ class NodeStartTest {
     }
 
     @Test
-    void a_taken_port_is_named_with_the_command_that_finds_its_holder() throws IOException {
+    void a_port_in_use_is_reported_with_the_command_that_finds_the_process() throws IOException {
         try (ServerSocket holder = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int port = holder.getLocalPort();
 
             assertThatThrownBy(() -> Node.named("demo").port(port).start())
                     .isInstanceOf(StartFailure.class)
                     .hasMessage("port " + port
-                            + " on 127.0.0.1 is taken, probably by another node or an earlier run of this"
-                            + " one; stop it (ss -ltnp 'sport = :" + port
-                            + "' shows who holds it) or set muster.port to another port");
+                            + " on 127.0.0.1 is taken, probably by another node or an earlier process of this "
+                            + "one; stop it (ss -ltnp 'sport = :" + port
+                            + "' shows the process) or set muster.port to another port");
             assertThatThrownBy(() -> Node.named("demo").web(port).start())
                     .isInstanceOf(StartFailure.class)
                     .hasMessageContaining("set muster.web-port to another port");
@@ -127,7 +127,7 @@ class NodeStartTest {
     }
 
     @Test
-    void a_node_that_is_known_by_the_address_of_a_relay_is_reached_through_it() throws Exception {
+    void a_node_that_advertises_the_address_of_a_relay_is_reached_through_it() throws Exception {
         int known = freePort();
         int bound = freePort();
         try (Node behind = Node.named("relayed")
@@ -143,7 +143,7 @@ class NodeStartTest {
     }
 
     @Test
-    void a_taken_port_to_listen_at_is_named_by_its_own_setting() throws IOException {
+    void a_bind_port_in_use_is_reported_with_the_bind_port_setting() throws IOException {
         try (ServerSocket holder = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int bound = holder.getLocalPort();
             int known = freePort();
@@ -163,14 +163,14 @@ class NodeStartTest {
     }
 
     @Test
-    void an_address_of_another_machine_is_named() {
+    void an_address_of_another_machine_fails_the_start() {
         assertThatThrownBy(() -> Node.named("demo").host("192.0.2.1").insecure().start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessage("this machine has no address 192.0.2.1; set muster.host to one of its own");
     }
 
     @Test
-    void plain_text_beyond_loopback_is_refused() {
+    void unencrypted_traffic_beyond_loopback_fails_the_start() {
         assertThatThrownBy(() -> Node.named("demo").host("0.0.0.0").start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("muster.host must be a loopback address unless TLS is configured");
@@ -178,18 +178,18 @@ class NodeStartTest {
 
     @Test
     @Tag("slow")
-    void a_seed_of_another_cluster_is_named() {
+    void a_seed_of_another_cluster_fails_the_start() {
         assertThatThrownBy(() -> Node.named("shop")
                         .seeds(seed.self().node().address())
                         .joinTimeout(PATIENCE)
                         .start())
                 .isInstanceOf(StartFailure.class)
-                .hasMessageContaining("belongs to the cluster 'demo', but this node is of 'shop'");
+                .hasMessageContaining("belongs to the cluster 'demo', but this node belongs to 'shop'");
         assertThat(seed.membership().members()).hasSize(1);
     }
 
     @Test
-    void a_seed_with_another_number_of_shards_is_named() {
+    void a_seed_with_another_number_of_shards_fails_the_start() {
         assertThatThrownBy(() -> Node.named("demo")
                         .seeds(seed.self().node().address())
                         .shards(64)
@@ -201,7 +201,7 @@ class NodeStartTest {
 
     @Test
     @Tag("slow")
-    void a_seed_that_is_not_there_is_named_after_the_join_timeout() throws IOException {
+    void an_absent_seed_is_reported_after_the_join_timeout() throws IOException {
         int port = freePort();
 
         assertThatThrownBy(() -> Node.named("demo")
@@ -214,7 +214,7 @@ class NodeStartTest {
 
     @Test
     @Tag("slow")
-    void a_node_that_waits_for_its_cluster_leaves_the_processor_to_others() throws IOException {
+    void a_node_that_waits_for_its_cluster_uses_little_cpu() throws IOException {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         Node.Builder lonely =
                 Node.named("demo").seeds("127.0.0.1:" + freePort()).joinTimeout(Duration.ofSeconds(3));
@@ -246,7 +246,7 @@ class NodeStartTest {
     }
 
     @Test
-    void an_error_in_the_pages_leaves_nothing_open() throws IOException {
+    void an_error_while_adding_routes_leaves_nothing_open() throws IOException {
         int port = freePort();
         Node.Builder broken = Node.named("shop").port(port).web(0, routes -> {
             throw new NoClassDefFoundError("gone");
@@ -260,7 +260,7 @@ class NodeStartTest {
     }
 
     @Test
-    void closing_twice_is_closing_once() {
+    void close_is_idempotent() {
         seed.close();
         seed.close();
 
@@ -308,11 +308,10 @@ class NodeStartTest {
 
     @Test
     @Tag("slow")
-    void a_process_whose_node_was_downed_says_so_and_exits_with_4() throws Exception {
+    void a_process_whose_node_was_downed_prints_the_reason_and_exits_with_4() throws Exception {
         Process process = fork(Downed.class);
 
-        assertThat(output(process))
-                .contains("muster: the cluster has gone on without this node; start the process again");
+        assertThat(output(process)).contains("muster: the cluster has removed this node; start the process again");
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).isEqualTo(4);
     }

@@ -38,7 +38,7 @@ class NodeTest {
     private Path data;
 
     @Test
-    void an_entity_answers_and_a_restart_keeps_its_total() throws Exception {
+    void an_entity_replies_and_keeps_its_state_across_a_restart() throws Exception {
         try (Node node = tallies().start()) {
             assertThat(node.entity(Tally.class, "visits").await(new Tally.Add(2)))
                     .isEqualTo(2L);
@@ -81,7 +81,7 @@ class NodeTest {
     }
 
     @Test
-    void remembered_entities_come_back_by_themselves() {
+    void remembered_entities_are_reactivated_without_a_request() {
         try (Node node = risers().start()) {
             assertThat(node.entity(Riser.class, "r").await(new Riser.Rise())).isEqualTo(1);
         }
@@ -113,7 +113,7 @@ class NodeTest {
     }
 
     @Test
-    void replicated_data_is_written_here_and_pages_may_use_the_node() throws Exception {
+    void replicated_data_is_written_locally_and_routes_can_use_the_node() throws Exception {
         Node.Builder builder = Node.named("demo")
                 .data(data)
                 .web(
@@ -137,7 +137,7 @@ class NodeTest {
     }
 
     @Test
-    void what_entities_write_while_their_node_leaves_reaches_the_others() {
+    void writes_by_entities_on_a_leaving_node_reach_the_other_members() {
         AtomicReference<Node> leaving = new AtomicReference<>();
         AtomicInteger farewells = new AtomicInteger();
         try (Node first = guests(() -> {}).start()) {
@@ -184,7 +184,7 @@ class NodeTest {
 
     @Test
     @SuppressWarnings("try") // a node ends before the test does
-    void an_entity_type_that_the_first_node_lacks_is_served_by_the_one_that_brings_it() {
+    void an_entity_type_that_the_first_node_lacks_is_hosted_by_a_node_that_has_it() {
         try (Node first = tallies().start()) {
             Node.Builder next = tallies()
                     .entity(Riser.class, Riser::new, PATIENT.withRemember(Remember.ENTITIES))
@@ -204,7 +204,7 @@ class NodeTest {
     }
 
     @Test
-    void a_megabyte_of_text_goes_to_an_entity_on_another_node_is_stored_and_comes_back() {
+    void a_megabyte_of_text_is_sent_to_a_remote_entity_stored_and_read_back() {
         String text = "é".repeat(500_000);
         Node.Builder pads = Node.named("demo").data(data).entity(Notepad.class, Notepad::new, PATIENT);
         try (Node first = pads.start();
@@ -230,7 +230,7 @@ class NodeTest {
     }
 
     @Test
-    void a_node_is_ready_once_it_finds_entities() {
+    void a_node_is_ready_once_it_can_locate_entities() {
         List<Readiness.Fault> early = new ArrayList<>();
         Node.Builder builder = guests(() -> {})
                 .web(0, (node, routes) -> early.addAll(node.readiness().faults()));
@@ -244,7 +244,7 @@ class NodeTest {
     }
 
     @Test
-    void all_are_answered_who_come_at_once_after_the_start() {
+    void concurrent_requests_right_after_the_start_all_get_replies() {
         try (Node node = guests(() -> {}).start()) {
             List<CompletableFuture<Void>> answers = IntStream.range(0, 20_000)
                     .mapToObj(number -> node.entity(Guest.class, "guest-" + number)
@@ -257,7 +257,7 @@ class NodeTest {
     }
 
     @Test
-    void hosted_shards_appear_in_the_figures_and_on_the_timeline() throws Exception {
+    void hosted_shards_appear_in_the_metrics_and_on_the_timeline() throws Exception {
         try (Node node = tallies().web(0).start()) {
             assertThat(node.entity(Tally.class, "a").await(new Tally.Add(1))).isEqualTo(1L);
 
@@ -272,16 +272,16 @@ class NodeTest {
     }
 
     @Test
-    void a_journal_that_cannot_be_made_is_named() throws IOException {
+    void a_journal_directory_that_cannot_be_created_fails_the_start() throws IOException {
         Path file = Files.createFile(data.resolve("occupied"));
 
         assertThatThrownBy(() -> tallies().data(file).start())
                 .isInstanceOf(StartFailure.class)
-                .hasMessageContaining("cannot make the journal's folder " + file);
+                .hasMessageContaining("cannot create the journal's directory " + file);
     }
 
     @Test
-    void a_journal_that_is_no_database_is_named() throws IOException {
+    void a_journal_file_that_is_not_a_database_fails_the_start() throws IOException {
         Files.writeString(
                 data.resolve("journal.db"), "this is not a database at all, but it is long enough".repeat(40));
 
@@ -291,29 +291,28 @@ class NodeTest {
     }
 
     @Test
-    void a_shared_journal_does_not_reach_seeds_on_other_machines() {
+    void sqlite_with_a_seed_on_another_machine_fails_the_start() {
         assertThatThrownBy(() -> tallies().seeds("10.0.0.5:7000").start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("the SQLite journal is shared by the nodes of one machine only, but the seed"
-                        + " 10.0.0.5:7000 is elsewhere");
+                        + " 10.0.0.5:7000 is on another machine");
     }
 
     @Test
-    void a_cassandra_that_does_not_answer_is_named() {
+    void an_unreachable_cassandra_fails_the_start() {
         assertThatThrownBy(
                         () -> tallies().cassandra("datacenter1", "127.0.0.1:1").start())
                 .isInstanceOf(StartFailure.class)
-                .hasMessage("No Cassandra answers at [127.0.0.1:1]; start it, or correct"
+                .hasMessage("No Cassandra server responds at [127.0.0.1:1]; start it, or correct"
                         + " datastax-java-driver.basic.contact-points");
     }
 
     @Test
-    void a_wrong_setting_of_cassandra_is_refused_with_key_range_and_value() {
+    void an_invalid_cassandra_setting_is_rejected_with_key_range_and_value() {
         assertThatThrownBy(() -> tallies().cassandra("", "127.0.0.1:1").start())
                 .isInstanceOf(StartFailure.class)
-                .hasMessage(
-                        "datastax-java-driver.basic.load-balancing-policy.local-datacenter must be the name of the data"
-                                + " centre of this node, as nodetool status shows it, was empty");
+                .hasMessage("datastax-java-driver.basic.load-balancing-policy.local-datacenter must be "
+                        + "the name of this node's data center, as shown by nodetool status, was empty");
     }
 
     @Test
@@ -328,7 +327,7 @@ class NodeTest {
                     .isInstanceOf(StartFailure.class)
                     .hasMessageContaining("keeps its events in the journal " + there + " (identity ")
                     .hasMessageContaining("but this node in " + here + " (identity ")
-                    .hasMessageContaining("give all nodes of this machine the same data folder (muster.data)");
+                    .hasMessageContaining("give all nodes on this machine the same data directory (muster.data)");
             try (Node friend = stranger.data(there).start()) {
                 assertThat(friend.membership().members()).hasSize(2);
             }
@@ -336,7 +335,7 @@ class NodeTest {
     }
 
     @Test
-    void a_seed_whose_messages_contradict_those_of_this_node_is_named() {
+    void a_seed_with_an_incompatible_protocol_fails_the_start() {
         try (Node seed = Node.named("demo").entity(Scribe.class, Scribe::new).start()) {
             assertThatThrownBy(() -> Node.named("demo")
                             .entity(Rival.class, Rival::new)
@@ -368,7 +367,7 @@ class NodeTest {
     }
 
     @Test
-    void an_entity_without_a_handler_is_found_at_start() {
+    void an_entity_without_a_handler_fails_the_start() {
         assertThatThrownBy(() -> Node.named("demo")
                         .entity(Forgetful.class, Forgetful::new)
                         .start())

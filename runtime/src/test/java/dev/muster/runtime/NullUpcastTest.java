@@ -30,7 +30,7 @@ class NullUpcastTest {
     private Path data;
 
     @Test
-    void a_state_whose_upcast_gives_null_is_named_and_stays_stored() {
+    void a_state_whose_upcast_returns_null_is_reported_and_stays_stored() {
         try (Node node = start(FirstSafe.class, FirstSafe::new)) {
             node.entity(FirstSafe.class, "mine").await(new FirstSafe.Put(3));
         }
@@ -49,7 +49,7 @@ class NullUpcastTest {
     }
 
     @Test
-    void an_event_whose_upcast_gives_null_goes_to_apply_is_a_gap_for_readers_and_stays_stored() throws Exception {
+    void an_event_upcast_to_null_reaches_apply_is_a_gap_for_readers_and_stays_stored() throws Exception {
         try (Node node = start(FirstPurse.class, FirstPurse::new)) {
             node.entity(FirstPurse.class, "mine").await(new FirstPurse.Put(3));
         }

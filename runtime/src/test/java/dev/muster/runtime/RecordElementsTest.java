@@ -87,7 +87,7 @@ class RecordElementsTest {
     }
 
     @Test
-    void a_record_that_cannot_be_encoded_is_refused_at_once() {
+    void a_record_that_cannot_be_encoded_is_rejected_immediately() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Element.of(Job.class))
                 .withMessageContaining("component worker");
@@ -95,7 +95,7 @@ class RecordElementsTest {
 
     @Test
     @Tag("slow")
-    void two_releases_share_durable_elements_and_remove_those_of_each_other(@TempDir Path folder) {
+    void two_releases_share_durable_elements_and_can_remove_those_of_the_other(@TempDir Path folder) {
         LaterSeat plain = new LaterSeat(1, "A", null, false, Optional.empty());
         LaterSeat aisle = new LaterSeat(2, "B", null, true, Optional.empty());
         try (Node node = theater(folder)) {

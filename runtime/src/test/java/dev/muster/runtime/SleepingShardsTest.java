@@ -31,7 +31,7 @@ class SleepingShardsTest {
 
     @Test
     @Tag("slow")
-    void a_workflow_goes_on_after_a_stop_of_the_whole_cluster(@TempDir Path data) {
+    void a_workflow_resumes_after_a_restart_of_the_whole_cluster(@TempDir Path data) {
         Node.Builder sleepers = Node.named("sleepers").data(data).entity(Sleeper.class, Sleeper::new);
         try (Node node = sleepers.start()) {
             node.entity(Sleeper.class, "a").await(Sleeper.start(new Sleeper.Plan()));
@@ -46,7 +46,7 @@ class SleepingShardsTest {
 
     @Test
     @Tag("slow")
-    void a_shard_that_has_a_home_but_no_request_is_looked_into(@TempDir Path data) {
+    void an_allocated_shard_without_requests_is_checked_for_pending_work(@TempDir Path data) {
         Node.Builder sleepers = Node.named("sleepers").data(data).shards(1).entity(Sleeper.class, Sleeper::new);
         try (Node node = sleepers.start()) {
             node.entity(Sleeper.class, "b").await(Sleeper.start(new Sleeper.Plan()));
@@ -62,7 +62,7 @@ class SleepingShardsTest {
     }
 
     @Test
-    void shards_that_move_wake_up_at_their_new_home(@TempDir Path data) {
+    void shards_that_move_are_activated_on_their_new_owner(@TempDir Path data) {
         int shards = 16;
         Node.Builder sleepers = Node.named("sleepers").data(data).shards(shards).entity(Sleeper.class, Sleeper::new);
         try (Node first = sleepers.start()) {

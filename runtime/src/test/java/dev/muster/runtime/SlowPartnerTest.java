@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.membership.ClusterFormation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
-import dev.muster.runtime.join.Joining;
-import dev.muster.runtime.startup.Launch;
+import dev.muster.runtime.join.ClusterJoiner;
+import dev.muster.runtime.startup.StartupPlan;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -28,20 +28,20 @@ class SlowPartnerTest {
     private final AtomicInteger invitations = new AtomicInteger();
 
     @Test
-    void a_node_whose_partner_comes_too_late_tries_again_for_as_long_as_it_may() throws IOException {
+    void a_node_retries_formation_within_its_join_timeout_when_its_partner_is_late() throws IOException {
         int first = freePort();
         int second = freePort();
         int port = Math.min(first, second); // the lowest address forms the cluster
         int partnerPort = Math.max(first, second);
         String[] seeds = {"127.0.0.1:" + port, "127.0.0.1:" + partnerPort};
-        Launch launch = Launch.of(
+        StartupPlan plan = StartupPlan.create(
                 Map.of("muster.cluster-name", "slow", "muster.port", partnerPort, "muster.seeds", List.of(seeds)),
                 null,
                 List.of());
-        ActorSystem<Void> partner = ActorSystem.create(Behaviors.empty(), "muster", launch.config());
+        ActorSystem<Void> partner = ActorSystem.create(Behaviors.empty(), "muster", plan.config());
         ClusterFormation.start(
                 partner,
-                Joining.formationOf(launch.settings(), new ContactPoint("127.0.0.1", partnerPort)),
+                ClusterJoiner.formationSettings(plan.settings(), new ContactPoint("127.0.0.1", partnerPort)),
                 this::onlyTheSecondTime);
 
         try (Node node = Node.named("slow")

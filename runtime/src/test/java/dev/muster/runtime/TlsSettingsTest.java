@@ -33,7 +33,7 @@ class TlsSettingsTest {
 
     private static TlsSettings fromEnvironment(Map<String, String> environment) {
         Config builder = ConfigFactory.parseMap(Map.of("muster.cluster-name", "demo"));
-        Config merged = SettingsReader.ofClassPath().merge(builder, ConfigFactory.empty(), environment);
+        Config merged = SettingsReader.fromClassPath().merge(builder, ConfigFactory.empty(), environment);
         return SettingsReader.read(merged, null).network().tls();
     }
 }

@@ -71,7 +71,7 @@ class TlsTest {
                         .joinTimeout(Duration.ofSeconds(2))
                         .start())
                 .isInstanceOf(StartFailure.class)
-                .hasMessageContaining("does not share this node's TLS keys");
+                .hasMessageContaining("does not accept this node's TLS certificate");
         assertThat(seed.membership().members())
                 .extracting(member -> member.node())
                 .doesNotHaveDuplicates()
@@ -80,7 +80,7 @@ class TlsTest {
 
     @Test
     @Tag("slow")
-    void a_peer_that_speaks_plain_text_is_refused() {
+    void a_peer_without_tls_is_rejected() {
         assertThatThrownBy(() -> Node.named("demo")
                         .seeds(seedAddress())
                         .joinTimeout(Duration.ofSeconds(2))
@@ -97,7 +97,7 @@ class TlsTest {
     }
 
     @Test
-    void a_store_that_cannot_be_opened_is_named() {
+    void a_store_that_cannot_be_opened_fails_the_start() {
         TlsSettings wrongPassword =
                 new TlsSettings(keys.resolve("node.p12"), keys.resolve("trust.p12"), () -> "something else");
         assertThatThrownBy(() -> Node.named("demo").tls(wrongPassword).start())
@@ -112,7 +112,7 @@ class TlsTest {
     }
 
     @Test
-    void a_key_store_without_a_key_or_with_an_expired_certificate_is_named() {
+    void a_key_store_without_a_key_or_with_an_expired_certificate_fails_the_start() {
         assertThatThrownBy(() -> Node.named("demo").tls(keysIn("trust.p12")).start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining(
@@ -124,19 +124,21 @@ class TlsTest {
     }
 
     @Test
-    void whoever_refuses_a_certificate_says_whose_and_why() throws Exception {
+    void the_message_for_a_rejected_certificate_has_its_subject_and_the_reason() throws Exception {
         X509Certificate former;
         try (InputStream file = Files.newInputStream(keys.resolve("expired.pem"))) {
             former = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(file);
         }
         Instant end = former.getNotAfter().toInstant();
 
-        assertThat(PeerCertificates.sentence(former, null, end.plusSeconds(1), new CertificateException("no")))
-                .startsWith("Refuses a node that connects: its certificate [CN=former], number ")
+        assertThat(PeerCertificates.describeRejection(former, null, end.plusSeconds(1), new CertificateException("no")))
+                .startsWith("Rejected an incoming connection: its certificate [CN=former], serial number ")
                 .endsWith(", expired at " + end + "; give that node a new one");
-        assertThat(PeerCertificates.sentence(former, "a:1", end.minusSeconds(1), new CertificateException("no")))
-                .startsWith("Refuses the node at a:1: its certificate [CN=former], number ")
-                .endsWith("is not signed by an authority in this node's trust store, or that one has expired (no)");
+        assertThat(PeerCertificates.describeRejection(
+                        former, "a:1", end.minusSeconds(1), new CertificateException("no")))
+                .startsWith("Rejected the node at a:1: its certificate [CN=former], serial number ")
+                .endsWith(
+                        "is not signed by an authority in this node's trust store, or that authority has expired (no)");
     }
 
     private static String seedAddress() {

@@ -95,7 +95,7 @@ class TwoReleasesTest {
 
     @Test
     @SuppressWarnings("try") // a node ends before the test does
-    void what_the_former_release_cannot_read_is_stored_once_it_has_gone() {
+    void data_that_the_old_release_cannot_read_is_stored_once_that_release_has_left() {
         try (Node first = first().start()) {
             ask(first.entity(First.class, "a"), new First.Add(5));
             try (Node second = second(first).start()) {
@@ -120,11 +120,11 @@ class TwoReleasesTest {
         assertThatThrownBy(() -> first().start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("Purse: the event Emptied is stored, and cannot be read")
-                .hasMessageContaining("If a later release has written it, start that one");
+                .hasMessageContaining("If a later release wrote the data, start that release");
     }
 
     @Test
-    void a_rollout_that_is_broken_off_loses_nothing() {
+    void an_aborted_rollout_loses_no_data() {
         try (Node first = first().start()) {
             ask(first.entity(First.class, "a"), new First.Add(5));
             try (Node second = second(first).start()) {
@@ -175,7 +175,7 @@ class TwoReleasesTest {
 
     @Test
     @SuppressWarnings("try") // a node ends before the test does
-    void what_only_the_new_release_knows_of_a_state_outlives_a_change_by_the_old_one() {
+    void state_fields_of_the_new_release_survive_an_update_by_the_old_release() {
         try (Node first = Node.named("shop")
                 .data(data)
                 .entity(FirstProfile.class, FirstProfile::new, PATIENT)
@@ -225,7 +225,7 @@ class TwoReleasesTest {
     }
 
     @Test
-    void a_release_that_would_cut_stored_numbers_does_not_start() {
+    void a_release_that_would_truncate_stored_numbers_does_not_start() {
         try (Node first = first().start()) {
             ask(first.entity(First.class, "a"), new First.Add(5_000_000_000L));
         }

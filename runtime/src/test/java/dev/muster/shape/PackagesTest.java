@@ -29,7 +29,7 @@ class PackagesTest {
     private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
 
     @Test
-    void no_packages_depend_on_each_other_in_a_circle() throws IOException {
+    void there_are_no_cycles_between_packages() throws IOException {
         Map<String, Set<String>> uses = usesIn(Path.of(".."));
 
         assertThat(uses.get("sharding.routing")).contains("sharding.transport");
@@ -38,7 +38,7 @@ class PackagesTest {
     }
 
     @Test
-    void a_circle_is_found_and_what_only_touches_it_is_not_named() {
+    void a_cycle_is_reported_without_the_packages_that_only_touch_it() {
         Map<String, Set<String>> uses =
                 Map.of("a", Set.of("b"), "b", Set.of("c"), "c", Set.of("d"), "d", Set.of("b", "e"), "e", Set.of());
 

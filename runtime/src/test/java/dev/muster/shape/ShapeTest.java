@@ -42,7 +42,7 @@ class ShapeTest {
             DescribedPredicate.describe("are cores", coresOf(MUSTER)::contains);
 
     @Test
-    void the_rules_see_every_module() {
+    void the_rules_cover_every_module() {
         assertThat(MUSTER.stream().map(JavaClass::getPackageName))
                 .contains(
                         "dev.muster.membership",
@@ -55,30 +55,30 @@ class ShapeTest {
     }
 
     @Test
-    void cores_use_java_and_our_own_values_and_nothing_that_waits_or_reaches_out() {
+    void pure_classes_use_only_the_jdk_and_muster_values_and_no_blocking_or_io() {
         cores_are_pure(CORES).check(MUSTER);
     }
 
     @Test
-    void cores_read_no_clock_and_draw_no_chance() {
+    void pure_classes_use_no_clock_and_no_ambient_randomness() {
         cores_read_no_clock(CORES).check(MUSTER);
     }
 
     @Test
-    void what_a_state_machine_is_made_of_is_a_core_too() {
+    void the_components_of_a_state_machine_are_pure_too() {
         assertThat(MUSTER.stream().filter(CORES).map(JavaClass::getName))
                 .contains(
                         "dev.muster.membership.swim.Swim",
-                        "dev.muster.membership.swim.Suspicions",
+                        "dev.muster.membership.swim.SuspicionTimers",
                         "dev.muster.membership.downing.KeepMajority",
-                        "dev.muster.sharding.entity.Ranking",
+                        "dev.muster.sharding.entity.EvictionHeap",
                         "dev.muster.crdt.AWSet",
                         "dev.muster.faults.FaultPlan")
                 .doesNotContain("dev.muster.sharding.storage.JournalActor");
     }
 
     @Test
-    void the_rules_about_cores_can_fail() {
+    void the_purity_rules_detect_violations() {
         JavaClasses impure = new ClassFileImporter().importPackages("dev.muster.shape.impure");
         DescribedPredicate<JavaClass> marked = DescribedPredicate.describe("are marked", coresOf(impure)::contains);
 
@@ -104,7 +104,7 @@ class ShapeTest {
         "persistence, plugin",
         "runtime, join"
     })
-    void how_a_module_works_is_its_own_affair(String module, String capability) {
+    void modules_do_not_use_the_internals_of_other_modules(String module, String capability) {
         noClasses()
                 .that()
                 .resideOutsideOfPackages("dev.muster." + module + "..", "dev.muster.simulation..")
@@ -115,15 +115,15 @@ class ShapeTest {
     }
 
     @Test
-    void entities_replicated_data_and_journal_do_not_know_each_other() {
+    void sharding_crdt_and_persistence_do_not_depend_on_each_other() {
         siblings("sharding", "crdt", "persistence").check(MUSTER);
         siblings("crdt", "sharding", "persistence").check(MUSTER);
         siblings("persistence", "sharding", "crdt").check(MUSTER);
     }
 
-    /** Ids, names and messages of users would begin lines otherwise, and colour them. */
+    /** Ids, names and messages of users would begin lines otherwise, and color them. */
     @Test
-    void whatever_is_logged_goes_through_one_place() {
+    void all_logging_goes_through_one_class() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -182,7 +182,7 @@ class ShapeTest {
         "entity, placement",
         "placement, routing"
     })
-    void in_sharding_the_first_package_knows_nothing_of_the_second(String lower, String unknown) {
+    void sharding_packages_have_none_of_the_forbidden_dependencies(String lower, String unknown) {
         noClasses()
                 .that()
                 .resideInAPackage("dev.muster.sharding." + lower)

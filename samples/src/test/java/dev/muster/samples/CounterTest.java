@@ -9,7 +9,7 @@ class CounterTest {
     private final EntityKit<Counter> counter = EntityKit.of(Counter::new, "visits");
 
     @Test
-    void an_addition_is_answered_with_the_new_total() {
+    void add_replies_with_the_new_total() {
         counter.ask(new Counter.Add(2));
 
         assertThat(counter.ask(new Counter.Add(3)).reply()).isEqualTo(5L);

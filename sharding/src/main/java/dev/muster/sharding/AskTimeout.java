@@ -31,7 +31,7 @@ public final class AskTimeout extends EntityException {
             @Nullable String owner,
             String progress) {
 
-        private String sentence() {
+        private String toMessage() {
             return entity + " did not answer " + request + " within " + timeout.toMillis() + " ms; shard " + shard
                     + (owner == null ? ", owner unknown" : " is on " + owner)
                     + (progress.isEmpty() ? "" : "; " + progress);
@@ -40,7 +40,7 @@ public final class AskTimeout extends EntityException {
 
     /** With all that is known. */
     public AskTimeout(Circumstances circumstances) {
-        super(circumstances.sentence());
+        super(circumstances.toMessage());
         this.circumstances = circumstances;
     }
 

@@ -15,8 +15,8 @@ import java.util.function.Function;
 public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends Entity<E> {
 
     /** With the state of an entity that has not saved any. */
-    protected DurableEntity(S initial) {
-        behavior().keep(initial);
+    protected DurableEntity(S initialState) {
+        behavior().initDurableState(initialState);
     }
 
     /**
@@ -34,8 +34,8 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      * EventSourcedEntity#upcast} does for events; a state that is a plain JDK value has version 1.
      */
     @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
-    protected final <O> void upcastState(Class<O> earlier, Function<? super O, ? extends S> upcast) {
-        behavior().upcasts().state(earlier, state -> upcast.apply((O) state));
+    protected final <O> void upcastState(Class<O> oldType, Function<? super O, ? extends S> upcast) {
+        behavior().upcasts().addStateUpcast(oldType, state -> upcast.apply((O) state));
     }
 
     /**
@@ -43,21 +43,21 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      * EventSourcedEntity#downcast} does for events.
      */
     @SuppressWarnings("unchecked") // the state is only ever an S
-    protected final <O> void downcastState(Class<O> earlier, Function<? super S, ? extends O> downcast) {
-        behavior().upcasts().downcast(DurableEntity.class, earlier, state -> downcast.apply((S) state));
+    protected final <O> void downcastState(Class<O> oldType, Function<? super S, ? extends O> downcast) {
+        behavior().upcasts().addDowncast(DurableEntity.class, oldType, state -> downcast.apply((S) state));
     }
 
     /**
-     * Stores {@code next} as the state, once the handler has returned what a method of the result gives: that says what the caller gets.
-     * {@link #state} is {@code next} once it is stored; when the write fails, the caller gets {@link WriteFailed} and the state is as before, or as stored.
+     * Stores {@code newState} as the state, once the handler has returned what a method of the result gives: that says what the caller gets.
+     * {@link #state} is {@code newState} once it is stored; when the write fails, the caller gets {@link WriteFailed} and the state is as before, or as stored.
      */
     @SuppressWarnings("ConstantValue") // callers may not have a null checker
-    protected final Persisted<S> save(S next) {
-        if (next == null) {
+    protected final Persisted<S> save(S newState) {
+        if (newState == null) {
             throw new IllegalArgumentException("the state to save must not be null");
         }
-        behavior().turn().persists();
-        return new Persisted<>(this, next);
+        behavior().sideEffects().markWriteStarted();
+        return new Persisted<>(this, newState);
     }
 
     /**
@@ -65,7 +65,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      * {@linkplain Remember#ENTITIES remembered} entities. Works as {@link EventSourcedEntity#forget} does.
      */
     protected final Persisted<S> forget() {
-        behavior().turn().persists();
+        behavior().sideEffects().markWriteStarted();
         return new Persisted<>(this);
     }
 }

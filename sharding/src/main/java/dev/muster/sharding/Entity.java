@@ -1,10 +1,10 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.behavior.BehaviorOutput;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.Output;
 import dev.muster.sharding.behavior.PipeCalls;
 import dev.muster.sharding.behavior.PipeSink;
-import dev.muster.sharding.behavior.Turn;
+import dev.muster.sharding.behavior.SideEffectCollector;
 import dev.muster.sharding.threads.Drainable;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +33,7 @@ public abstract class Entity<E extends Entity<E>> {
     /** Only subclasses make entities. */
     protected Entity() {
         behavior = new EntityBehavior(getClass().getSimpleName(), this::onActivate, this::onPassivate);
-        timers = new BehaviorTimers<>(behavior.turn());
+        timers = new BehaviorTimers<>(behavior.sideEffects());
         if (this instanceof Drainable drainable) {
             behavior.setDrainable(drainable);
         }
@@ -47,7 +47,7 @@ public abstract class Entity<E extends Entity<E>> {
     @SuppressWarnings("unchecked") // the behavior calls a handler only with instances of the class it was declared for
     protected final <R, Q extends Request<E, R>> void on(
             Class<Q> type, Function<? super Q, ? extends Effect<R>> handler) {
-        behavior.handlers().add(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+        behavior.handlers().addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
@@ -62,8 +62,8 @@ public abstract class Entity<E extends Entity<E>> {
      */
     @SuppressWarnings({"unchecked", "NullAway"}) // the reply is what the request declares: R, null only for Void
     protected final <R, Q extends Request<?, R>> void onReply(
-            Class<Q> sent, BiFunction<? super Q, ? super R, Effect<Void>> handler) {
-        behavior.handlers().addReply(sent, (message, reply) -> handler.apply((Q) message, (R) reply));
+            Class<Q> messageType, BiFunction<? super Q, ? super R, Effect<Void>> handler) {
+        behavior.handlers().addReplyHandler(messageType, (message, reply) -> handler.apply((Q) message, (R) reply));
     }
 
     /**
@@ -75,8 +75,8 @@ public abstract class Entity<E extends Entity<E>> {
      */
     @SuppressWarnings("unchecked") // the behavior calls it only with messages of the class it was declared for
     protected final <Q extends Request<?, ?>> void onRejected(
-            Class<Q> sent, BiFunction<? super Q, String, Effect<Void>> handler) {
-        behavior.handlers().addRejection(sent, (message, reason) -> handler.apply((Q) message, reason));
+            Class<Q> messageType, BiFunction<? super Q, String, Effect<Void>> handler) {
+        behavior.handlers().addRejectionHandler(messageType, (message, reason) -> handler.apply((Q) message, reason));
     }
 
     /**
@@ -91,18 +91,18 @@ public abstract class Entity<E extends Entity<E>> {
      * upcastRequest(FirstCredit.class, Credit.class, old -> new Credit(old.euros() * 100, "EUR"));
      * }</pre>
      *
-     * <p>Both forms have the reply type of {@code present}. The upcast can be removed once no such request is pending; until then, a release without
+     * <p>Both forms have the reply type of {@code currentType}. The upcast can be removed once no such request is pending; until then, a release without
      * it is refused at start.
      *
-     * @param earlier a record with the wire name, version and components that the request had
-     * @param present a request for which this entity has a handler
+     * @param oldType a record with the wire name, version and components that the request had
+     * @param currentType a request for which this entity has a handler
      * @param upcast must have no side effects, because it runs on any thread and possibly more than once. If it throws or returns null, an ask fails
      *     with {@link UnserializableMessage}, and a stored request stays pending
-     * @throws IllegalStateException when {@code earlier} already has an upcast, or the constructor has returned
+     * @throws IllegalStateException when {@code oldType} already has an upcast, or the constructor has returned
      */
     protected final <O, Q extends Request<E, ?>> void upcastRequest(
-            Class<O> earlier, Class<Q> present, Function<? super O, ? extends Q> upcast) {
-        behavior.upcasts().request(earlier, present, request -> upcast.apply(earlier.cast(request)));
+            Class<O> oldType, Class<Q> currentType, Function<? super O, ? extends Q> upcast) {
+        behavior.upcasts().addRequestUpcast(oldType, currentType, request -> upcast.apply(oldType.cast(request)));
     }
 
     /**
@@ -115,11 +115,12 @@ public abstract class Entity<E extends Entity<E>> {
      * }</pre>
      *
      * @param downcast must have no side effects and must not return null; it runs in the handler of the sender
-     * @throws IllegalStateException when {@code present} already has a downcast, or the constructor has returned
+     * @throws IllegalStateException when {@code currentType} already has a downcast, or the constructor has returned
      */
     protected final <Q extends Request<E, ?>, O> void downcastRequest(
-            Class<Q> present, Class<O> earlier, Function<? super Q, ? extends O> downcast) {
-        behavior.upcasts().requestDowncast(present, earlier, request -> downcast.apply(present.cast(request)));
+            Class<Q> currentType, Class<O> oldType, Function<? super Q, ? extends O> downcast) {
+        behavior.upcasts()
+                .addRequestDowncast(currentType, oldType, request -> downcast.apply(currentType.cast(request)));
     }
 
     /** Answers with {@code value}. */
@@ -142,7 +143,7 @@ public abstract class Entity<E extends Entity<E>> {
      * entity sends itself by timers and pipes; such a request is over with this.
      */
     protected final <R> Effect<R> replyLater(Waiting<R> waiting) {
-        behavior.turn().replyLater(waiting.replies());
+        behavior.sideEffects().deferReplyTo(waiting.replies());
         return new Effect.Later<>();
     }
 
@@ -224,7 +225,9 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(stage, "the stage of a pipe must not be null");
-        behavior.turn().request(new Output.Pipe(pipe -> stage.whenComplete(delivery(pipe, request, onFailure))));
+        behavior.sideEffects()
+                .addOutput(
+                        new BehaviorOutput.Pipe(pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure))));
     }
 
     /**
@@ -269,18 +272,18 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(work, "the work of pipeBlocking must not be null");
-        behavior.turn()
-                .request(new Output.Pipe(
-                        pipe -> PipeCalls.startBlocking(pipe, work, delivery(pipe, request, onFailure))));
+        behavior.sideEffects()
+                .addOutput(new BehaviorOutput.Pipe(
+                        pipe -> PipeCalls.startBlocking(pipe, work, forwardToPipe(pipe, request, onFailure))));
     }
 
     @SuppressWarnings("NullAway") // The value is null only if the user's work or stage produced null.
-    private <T> BiConsumer<@Nullable T, @Nullable Throwable> delivery(
+    private <T> BiConsumer<@Nullable T, @Nullable Throwable> forwardToPipe(
             PipeSink pipe,
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
-        return (value, failure) ->
-                pipe.accept(() -> failure == null ? request.apply(value) : onFailure.apply(PipeCalls.causeOf(failure)));
+        return (value, failure) -> pipe.accept(
+                () -> failure == null ? request.apply(value) : onFailure.apply(PipeCalls.unwrapCause(failure)));
     }
 
     private static <E extends Entity<E>> Request<E, ?> rethrow(Throwable failure) {
@@ -299,21 +302,21 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /** The user's view of the behavior's timers. */
-    private record BehaviorTimers<E extends Entity<E>>(Turn turn) implements Timers<E> {
+    private record BehaviorTimers<E extends Entity<E>>(SideEffectCollector sideEffects) implements Timers<E> {
         @Override
         public void after(String key, Duration delay, Request<E, ?> request) {
-            boolean isOver = delay.isNegative(); // a deadline may have passed while the entity was away
-            turn.request(new Output.Schedule(key, isOver ? Duration.ZERO : delay, request));
+            boolean isOverdue = delay.isNegative(); // a deadline may have passed while the entity was away
+            sideEffects.addOutput(new BehaviorOutput.Schedule(key, isOverdue ? Duration.ZERO : delay, request));
         }
 
         @Override
         public void every(String key, Duration period, Request<E, ?> request) {
-            turn.request(new Output.Repeat(key, period, request));
+            sideEffects.addOutput(new BehaviorOutput.Repeat(key, period, request));
         }
 
         @Override
         public void cancel(String key) {
-            turn.request(new Output.Cancel(key));
+            sideEffects.addOutput(new BehaviorOutput.Cancel(key));
         }
     }
 }

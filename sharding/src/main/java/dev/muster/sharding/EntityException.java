@@ -29,13 +29,13 @@ public abstract sealed class EntityException extends RuntimeException
     private static final long serialVersionUID = 1L;
 
     /** Waits for an answer, and fails with one of these if that is why there is none. */
-    static <R> R unwrapped(CompletionStage<R> answer) {
+    static <R> R joinAndUnwrap(CompletionStage<R> reply) {
         try {
-            return answer.toCompletableFuture().join();
+            return reply.toCompletableFuture().join();
         } catch (CompletionException failure) {
-            if (failure.getCause() instanceof EntityException typed) {
-                typed.addSuppressed(failure);
-                throw typed;
+            if (failure.getCause() instanceof EntityException cause) {
+                cause.addSuppressed(failure);
+                throw cause;
             }
             throw failure;
         }

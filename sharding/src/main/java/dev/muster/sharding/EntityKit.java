@@ -55,7 +55,7 @@ public final class EntityKit<E extends Entity<E>> {
      */
     public <R> Outcome<R> ask(Request<E, R> request) {
         Outcome<R> outcome = new Outcome<>();
-        outcome.writes(host.ask(request, outcome::answer));
+        outcome.addEvents(host.ask(request, outcome::complete));
         return outcome;
     }
 
@@ -66,7 +66,7 @@ public final class EntityKit<E extends Entity<E>> {
      */
     public <R> Outcome<R> askOnce(String key, Request<E, R> request) {
         Outcome<R> outcome = new Outcome<>();
-        outcome.writes(host.askOnce(key, request, outcome::answer));
+        outcome.addEvents(host.askOnce(key, request, outcome::complete));
         return outcome;
     }
 
@@ -129,7 +129,7 @@ public final class EntityKit<E extends Entity<E>> {
 
     /** All requests that the entity sent to others so far, in order. */
     public List<Sent> sent() {
-        host.drain();
+        host.runPendingTasks();
         return List.copyOf(sent);
     }
 

@@ -60,7 +60,7 @@ public interface EntityRef<E extends Entity<E>> {
      * @param firstTried when the key was used first, as you have stored it with the key
      */
     default OnceRef<E> once(String key, Instant firstTried) {
-        throw new UnsupportedOperationException("this reference has no once(...)");
+        throw new UnsupportedOperationException("this EntityRef does not support once(...)");
     }
 
     /**
@@ -71,6 +71,6 @@ public interface EntityRef<E extends Entity<E>> {
      * @throws IllegalStateException if an entity awaits its own reply; nothing is sent then
      */
     default <R> R await(Request<E, R> request) {
-        return EntityException.unwrapped(ask(request));
+        return EntityException.joinAndUnwrap(ask(request));
     }
 }

@@ -50,18 +50,18 @@ public record EntitySettings(
     }
 
     /** These settings with another {@link PassivationSettings#after() idle time}. */
-    public EntitySettings withPassivateAfter(Duration value) {
-        return withPassivation(new PassivationSettings(value, passivation.capacity(), passivation.order()));
+    public EntitySettings withPassivateAfter(Duration idleTime) {
+        return withPassivation(new PassivationSettings(idleTime, passivation.capacity(), passivation.order()));
     }
 
     /** These settings with another {@link PassivationSettings#capacity() capacity}. */
-    public EntitySettings withCapacity(int value) {
-        return withPassivation(new PassivationSettings(passivation.after(), value, passivation.order()));
+    public EntitySettings withCapacity(int maxEntities) {
+        return withPassivation(new PassivationSettings(passivation.after(), maxEntities, passivation.order()));
     }
 
     /** These settings with another {@link PassivationSettings#order() order} in which entities leave. */
-    public EntitySettings withEvictionOrder(EvictionOrder value) {
-        return withPassivation(new PassivationSettings(passivation.after(), passivation.capacity(), value));
+    public EntitySettings withEvictionOrder(EvictionOrder order) {
+        return withPassivation(new PassivationSettings(passivation.after(), passivation.capacity(), order));
     }
 
     /** These settings with another {@code snapshots}. */
@@ -80,41 +80,42 @@ public record EntitySettings(
     }
 
     /** These settings with another {@code askTimeout}. */
-    public EntitySettings withAskTimeout(Duration value) {
-        return new EntitySettings(passivation, snapshots, value, remember, stopDeadline, restartBackoff, heldMessages);
+    public EntitySettings withAskTimeout(Duration timeout) {
+        return new EntitySettings(
+                passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages);
     }
 
     /** These settings with another {@code remember}. */
-    public EntitySettings withRemember(Remember value) {
-        return new EntitySettings(
-                passivation, snapshots, askTimeout, value, stopDeadline, restartBackoff, heldMessages);
+    public EntitySettings withRemember(Remember mode) {
+        return new EntitySettings(passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages);
     }
 
     /** These settings with another {@code stopDeadline}. */
-    public EntitySettings withStopDeadline(Duration value) {
-        return new EntitySettings(passivation, snapshots, askTimeout, remember, value, restartBackoff, heldMessages);
+    public EntitySettings withStopDeadline(Duration deadline) {
+        return new EntitySettings(passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages);
     }
 
     /** These settings with another {@code restartBackoff}. */
-    public EntitySettings withRestartBackoff(Duration least, Duration most) {
-        RestartBackoff value = new RestartBackoff(least, most);
+    public EntitySettings withRestartBackoff(Duration minBackoff, Duration maxBackoff) {
+        RestartBackoff value = new RestartBackoff(minBackoff, maxBackoff);
         return new EntitySettings(passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages);
     }
 
     /** These settings with another {@code heldMessages}. */
-    public EntitySettings withHeldMessages(int value) {
-        return new EntitySettings(passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, value);
+    public EntitySettings withHeldMessages(int maxMessages) {
+        return new EntitySettings(
+                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages);
     }
 
-    static void requireBetween(String name, Duration value, Duration least, Duration most) {
-        if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
-            throw new IllegalArgumentException(name + " must be from " + least + " to " + most + ", was " + value);
+    static void requireBetween(String name, Duration value, Duration min, Duration max) {
+        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+            throw new IllegalArgumentException(name + " must be from " + min + " to " + max + ", was " + value);
         }
     }
 
-    static void requireBetween(String name, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(name + " must be from " + least + " to " + most + ", was " + value);
+    static void requireBetween(String name, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(name + " must be from " + min + " to " + max + ", was " + value);
         }
     }
 }

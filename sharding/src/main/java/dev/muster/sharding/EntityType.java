@@ -20,7 +20,7 @@ public record EntityType<E extends Entity<E>>(Class<E> type, Supplier<E> factory
 
     /** The stable name: part of each persistence id and of each message. */
     public String name() {
-        return WireNames.of(type);
+        return WireNames.nameOf(type);
     }
 
     /** A new instance's behavior, without an id yet. */
@@ -28,7 +28,8 @@ public record EntityType<E extends Entity<E>>(Class<E> type, Supplier<E> factory
         E entity = factory.get();
         if (entity.getClass() != type) {
             throw new IllegalArgumentException("the factory of " + type.getSimpleName()
-                    + " must make instances of it, made a " + entity.getClass().getName());
+                    + " must return an instance of exactly that class, returned "
+                    + entity.getClass().getName());
         }
         return entity.behavior();
     }

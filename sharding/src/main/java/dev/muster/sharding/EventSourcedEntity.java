@@ -19,8 +19,8 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     /** With the state of an entity that has no events. */
     @SuppressWarnings(
             "unchecked") // the behavior applies only events that persist(V...) accepted or the protocol decoded as V
-    protected EventSourcedEntity(S initial) {
-        behavior().remember(initial, (state, event) -> apply((S) state, (V) event));
+    protected EventSourcedEntity(S initialState) {
+        behavior().initEventSourced(initialState, (state, event) -> apply((S) state, (V) event));
     }
 
     /**
@@ -40,9 +40,9 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     @SafeVarargs
     @SuppressWarnings("varargs") // the array is only read
     protected final Persisted<S> persist(V... events) {
-        behavior().turn().persists();
-        List<Object> written = List.copyOf(Arrays.asList(events));
-        return new Persisted<>(this, written);
+        behavior().sideEffects().markWriteStarted();
+        List<Object> eventList = List.copyOf(Arrays.asList(events));
+        return new Persisted<>(this, eventList);
     }
 
     /**
@@ -55,7 +55,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * }</pre>
      */
     protected final Persisted<S> forget() {
-        behavior().turn().persists();
+        behavior().sideEffects().markWriteStarted();
         return new Persisted<>(this);
     }
 
@@ -72,12 +72,12 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      *
      * <p>Not needed for a component that is new and may be null, 0 or false in old events, nor for one that is gone.
      *
-     * @param earlier a record that is no event of this entity any more
+     * @param oldType a record that is no event of this entity any more
      * @param upcast a function of its argument alone; if it returns null, {@code apply} gets null, and readers of events a gap
      */
     @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
-    protected final <O> void upcast(Class<O> earlier, Function<? super O, ? extends V> upcast) {
-        behavior().upcasts().event(earlier, event -> upcast.apply((O) event));
+    protected final <O> void upcast(Class<O> oldType, Function<? super O, ? extends V> upcast) {
+        behavior().upcasts().addEventUpcast(oldType, event -> upcast.apply((O) event));
     }
 
     /**
@@ -85,8 +85,8 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * #upcast} does for events; a state that is a plain JDK value has version 1.
      */
     @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
-    protected final <O> void upcastState(Class<O> earlier, Function<? super O, ? extends S> upcast) {
-        behavior().upcasts().state(earlier, state -> upcast.apply((O) state));
+    protected final <O> void upcastState(Class<O> oldType, Function<? super O, ? extends S> upcast) {
+        behavior().upcasts().addStateUpcast(oldType, state -> upcast.apply((O) state));
     }
 
     /**
@@ -103,8 +103,8 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      */
     @SuppressWarnings("unchecked") // it gets only events of the class it was declared for
     protected final <N extends V, O> void downcast(
-            Class<N> present, Class<O> earlier, Function<? super N, ? extends O> downcast) {
-        behavior().upcasts().downcast(present, earlier, event -> downcast.apply((N) event));
+            Class<N> currentType, Class<O> oldType, Function<? super N, ? extends O> downcast) {
+        behavior().upcasts().addDowncast(currentType, oldType, event -> downcast.apply((N) event));
     }
 
     /**
@@ -114,7 +114,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * @param version from 1
      */
     protected final void applyVersion(int version) {
-        behavior().upcasts().applyVersion(version);
+        behavior().upcasts().setApplyVersion(version);
     }
 
     /**

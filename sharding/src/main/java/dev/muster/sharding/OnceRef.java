@@ -13,7 +13,7 @@ public interface OnceRef<E extends Entity<E>> {
     <R> CompletionStage<R> ask(Request<E, R> request);
 
     /**
-     * Sends the request, again and again across time-outs and failovers, until there is an answer or the time is up.
+     * Sends the request, again and again across timeouts and failovers, until there is an answer or the time is up.
      *
      * <p>The stage fails with {@link RequestRejected}, {@link EntityFailed} and {@link UnserializableMessage} as that of an ask does, with
      * {@link RequestForgotten} when the key is too old, and with {@link AskTimeout} when the time is up. Then the request may have run, or may still
@@ -29,6 +29,6 @@ public interface OnceRef<E extends Entity<E>> {
      * @throws IllegalStateException if an entity awaits its own reply; nothing is sent then
      */
     default <R> R await(Request<E, R> request) {
-        return EntityException.unwrapped(ask(request));
+        return EntityException.joinAndUnwrap(ask(request));
     }
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What came of one request to an {@link EntityKit}. One that the entity answers later has its reply once that has happened, or fails with {@link
- * AskTimeout} when virtual time has come to the time-out of an ask.
+ * AskTimeout} when virtual time has come to the timeout of an ask.
  *
  * @param <R> the reply
  */
@@ -19,19 +19,19 @@ public final class Outcome<R> {
 
     Outcome() {}
 
-    void writes(List<Object> written) {
+    void addEvents(List<Object> written) {
         events.addAll(written);
     }
 
-    /** Takes the first answer; one that comes after the time-out is late. */
+    /** Takes the first answer; one that comes after the timeout is late. */
     @SuppressWarnings("unchecked") // it is what the request declares
-    void answer(@Nullable Object value, @Nullable EntityException reason) {
+    void complete(@Nullable Object value, @Nullable EntityException error) {
         if (isAnswered) {
             return;
         }
         isAnswered = true;
         reply = (R) value;
-        failure = reason;
+        failure = error;
     }
 
     /** Whether the entity has answered. */
@@ -48,7 +48,8 @@ public final class Outcome<R> {
      */
     public @Nullable R reply() {
         if (!isAnswered) {
-            throw new IllegalStateException("the entity answers this request later, and has not done so yet");
+            throw new IllegalStateException(
+                    "the entity has deferred its reply to this request and has not replied yet");
         }
         if (failure != null) {
             throw failure;

@@ -1,15 +1,15 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.behavior.AfterCommit;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.delivery.LedgerEntry;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.delivery.LedgerEntry.Unneeded;
+import dev.muster.sharding.behavior.OutboxTarget;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.delivery.DeliveryEntry;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.sharding.delivery.Recurrence;
-import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.IdempotencyKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -31,7 +31,7 @@ public final class Persisted<S> {
     /** Absent if there are none to be written. */
     private final @Nullable List<Object> events;
 
-    private final @Nullable S next;
+    private final @Nullable S newState;
     private final Entity<?> entity;
     private List<Consumer<? super S>> actions = List.of();
 
@@ -39,19 +39,19 @@ public final class Persisted<S> {
     Persisted(Entity<?> entity) {
         this.entity = entity;
         this.events = null;
-        this.next = null;
+        this.newState = null;
     }
 
     Persisted(Entity<?> entity, List<Object> events) {
         this.entity = entity;
         this.events = events;
-        this.next = null;
+        this.newState = null;
     }
 
-    Persisted(Entity<?> entity, S next) {
+    Persisted(Entity<?> entity, S newState) {
         this.entity = entity;
         this.events = null;
-        this.next = next;
+        this.newState = newState;
     }
 
     /**
@@ -74,8 +74,8 @@ public final class Persisted<S> {
      * @throws UnserializableMessage when the message cannot be encoded
      */
     public <T extends Entity<T>> Persisted<S> thenSend(EntityRef<T> to, Request<T, ?> message) {
-        Addressee receiver = Addressee.of(to);
-        return wanting(new Outgoing(0, receiver.name(), receiver.encoded(message), ""));
+        OutboxTarget receiver = OutboxTarget.of(to);
+        return addToWrite(new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), ""));
     }
 
     /**
@@ -100,11 +100,11 @@ public final class Persisted<S> {
 
     /** As {@link #remind}, at a point in time. A time in the past fires at once, and {@link Instant#MAX} never. */
     public Persisted<S> remindAt(String name, Instant time, Request<?, ?> request) {
-        return wanting(new Reminder(named(name), dueMillis(time), own(request), ""));
+        return addToWrite(new Reminder(requireValidName(name), toDueMillis(time), encodeOwnRequest(request), ""));
     }
 
     /** Rounds up, so that the reminder cannot fire a fraction of a millisecond early. */
-    private static long dueMillis(Instant time) {
+    private static long toDueMillis(Instant time) {
         if (time.isBefore(Instant.EPOCH)) {
             return 0;
         }
@@ -121,33 +121,37 @@ public final class Persisted<S> {
      */
     public Persisted<S> remindEvery(String name, String cron, ZoneId zone, Request<?, ?> request) {
         Instant now = entity.behavior().now();
-        Recurrence recurrence = Recurrence.of(cron, zone, now);
-        return wanting(
-                new Reminder(named(name), recurrence.after(now).toEpochMilli(), own(request), recurrence.text()));
+        Recurrence recurrence = Recurrence.fromCron(cron, zone, now);
+        return addToWrite(new Reminder(
+                requireValidName(name),
+                recurrence.nextAfter(now).toEpochMilli(),
+                encodeOwnRequest(request),
+                recurrence.toStoredText()));
     }
 
     /** Ends the reminder with that name, if there is one. */
     public Persisted<S> cancelReminder(String name) {
-        return wanting(new Unneeded(named(name)));
+        return addToWrite(new ReminderRemoved(requireValidName(name)));
     }
 
-    private Persisted<S> wanting(LedgerEntry entry) {
-        Object write = events == null ? next : events;
+    private Persisted<S> addToWrite(DeliveryEntry entry) {
+        Object write = events == null ? newState : events;
         if (write == null) {
             throw new IllegalStateException(
-                    "forget() erases what is still to be sent and what the entity is to be reminded of; store and send that before");
+                    "forget() erases the outbox and all reminders, so it cannot be combined with "
+                            + "thenSend(...) or reminders; store them in an earlier write");
         }
-        entity.behavior().turn().wants(entry, write);
+        entity.behavior().sideEffects().attachToWrite(entry, write);
         return this;
     }
 
-    private Encoded own(Request<?, ?> request) {
-        return Addressee.of(entity.self()).encoded(request);
+    private EncodedValue encodeOwnRequest(Request<?, ?> request) {
+        return OutboxTarget.of(entity.self()).encodeRequest(request);
     }
 
-    private static String named(String name) {
-        if (name.isEmpty() || name.length() > RequestKey.LONGEST) {
-            throw new IllegalArgumentException("the name of a reminder must have 1 to " + RequestKey.LONGEST
+    private static String requireValidName(String name) {
+        if (name.isEmpty() || name.length() > IdempotencyKey.MAX_LENGTH) {
+            throw new IllegalArgumentException("the name of a reminder must have 1 to " + IdempotencyKey.MAX_LENGTH
                     + " characters, had " + name.length());
         }
         return Unicode.requireWellFormed("the name of a reminder", name);
@@ -174,9 +178,9 @@ public final class Persisted<S> {
      * @param action receives the new state, or the last state after {@code forget()}
      */
     public Persisted<S> thenRun(Consumer<? super S> action) {
-        List<Consumer<? super S>> all = new ArrayList<>(actions);
-        all.add(Objects.requireNonNull(action, "the action of thenRun must not be null"));
-        actions = all;
+        List<Consumer<? super S>> extended = new ArrayList<>(actions);
+        extended.add(Objects.requireNonNull(action, "the action of thenRun must not be null"));
+        actions = extended;
         return this;
     }
 
@@ -189,19 +193,19 @@ public final class Persisted<S> {
      * write, so it runs just before the write is attempted, and nothing is stored if it throws.
      */
     public <R> Effect<R> thenReply(Function<? super S, ? extends R> reply) {
-        return effect(reply);
+        return toEffect(reply);
     }
 
     /** Acknowledges without a value, after the write. */
     public Effect<Void> thenDone() {
-        return effect(null);
+        return toEffect(null);
     }
 
-    private <R> Effect<R> effect(@Nullable Function<? super S, ? extends R> replyOnly) {
+    private <R> Effect<R> toEffect(@Nullable Function<? super S, ? extends R> replyFunction) {
         Function<? super S, ? extends R> reply =
-                actions.isEmpty() ? replyOnly : new AfterCommit<S, R>(actions, replyOnly);
-        if (next != null) {
-            return new Effect.Save<>(next, reply);
+                actions.isEmpty() ? replyFunction : new AfterCommit<S, R>(actions, replyFunction);
+        if (newState != null) {
+            return new Effect.Save<>(newState, reply);
         }
         return events == null ? new Effect.Forget<>(reply) : new Effect.Write<>(events, reply);
     }

@@ -3,7 +3,7 @@ package dev.muster.sharding;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.release.RolloutCheck;
-import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.schema.EntitySchema;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +27,7 @@ public final class ProtocolTable {
     private ProtocolTable(Map<String, TypeProtocol> types) {
         this.types = types;
         List<String> lines = new ArrayList<>();
-        types.values().forEach(type -> lines.addAll(type.entries()));
+        types.values().forEach(type -> lines.addAll(type.protocolLines()));
         lines.sort(null);
         this.entries = List.copyOf(lines);
     }
@@ -41,11 +41,12 @@ public final class ProtocolTable {
     public static ProtocolTable of(List<EntityType<?>> types) {
         Map<String, TypeProtocol> byName = new LinkedHashMap<>();
         for (EntityType<?> type : types) {
-            EntityBehavior probe = probe(type);
-            TypeProtocol protocol = new TypeProtocol(type.type(), probe.handled(), probe.upcasts(), steps(type));
+            EntityBehavior probe = instantiate(type);
+            TypeProtocol protocol = new TypeProtocol(
+                    type.type(), probe.handledRequestTypes(), probe.upcasts(), workflowStepNames(type));
             if (byName.putIfAbsent(protocol.name(), protocol) != null) {
                 throw new IllegalArgumentException(
-                        "two entity types have the name " + protocol.name() + "; give one of them another with @Wire");
+                        "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
             }
         }
         return new ProtocolTable(byName);
@@ -80,8 +81,10 @@ public final class ProtocolTable {
      * @throws AssertionError with a sentence for each obstacle, and what to write in Java
      */
     public void requireRollout(Path file) {
-        List<String> former = formerIn(file);
-        require(RolloutCheck.forward(former, types.values()), "this release cannot be rolled out over that in " + file);
+        List<String> baseline = readOrCreateBaseline(file);
+        assertNoProblems(
+                RolloutCheck.findRolloutProblems(baseline, types.values()),
+                "this release cannot be rolled out over the release described in " + file);
     }
 
     /**
@@ -91,43 +94,44 @@ public final class ProtocolTable {
      * @throws AssertionError with a sentence for each obstacle
      */
     public void requireRollback(Path file) {
-        List<String> former = formerIn(file);
-        require(
-                RolloutCheck.back(former, types.values()),
-                "the release in " + file + " cannot take over from this one");
+        List<String> baseline = readOrCreateBaseline(file);
+        assertNoProblems(
+                RolloutCheck.findRollbackProblems(baseline, types.values()),
+                "this release cannot be rolled back to the release described in " + file);
     }
 
-    private static void require(List<String> obstacles, String otherwise) {
-        if (!obstacles.isEmpty()) {
-            throw new AssertionError(otherwise + ":\n- " + String.join("\n- ", obstacles));
+    private static void assertNoProblems(List<String> problems, String heading) {
+        if (!problems.isEmpty()) {
+            throw new AssertionError(heading + ":\n- " + String.join("\n- ", problems));
         }
     }
 
-    private List<String> formerIn(Path file) {
+    private List<String> readOrCreateBaseline(Path file) {
         try {
             if (Files.notExists(file)) {
-                Files.write(file, comparable());
+                Files.write(file, schemaLines());
             }
-            List<String> former = Files.readAllLines(file);
-            if (Forms.parse(former).isEmpty() && !types.isEmpty()) {
+            List<String> baseline = Files.readAllLines(file);
+            if (EntitySchema.parse(baseline).isEmpty() && !types.isEmpty()) {
                 throw new AssertionError(
-                        file + " has no protocol; delete it, and the test writes that of this release");
+                        file + " has no protocol; delete it, and the next test run writes the protocol of "
+                                + "this release");
             }
-            return former;
+            return baseline;
         } catch (IOException unreadable) {
-            throw new UncheckedIOException("cannot keep the protocol in " + file, unreadable);
+            throw new UncheckedIOException("failed to read or write the protocol file " + file, unreadable);
         }
     }
 
-    private List<String> comparable() {
+    private List<String> schemaLines() {
         return types.values().stream()
-                .flatMap(type -> type.forms().lines().stream())
+                .flatMap(type -> type.schema().lines().stream())
                 .sorted()
                 .toList();
     }
 
     /** The part of one entity type. */
-    TypeProtocol ofType(String name) {
+    TypeProtocol protocolOf(String name) {
         TypeProtocol protocol = types.get(name);
         if (protocol == null) {
             throw new IllegalArgumentException("no entity type has the name [" + name + "]");
@@ -135,13 +139,13 @@ public final class ProtocolTable {
         return protocol;
     }
 
-    private static List<String> steps(EntityType<?> type) {
+    private static List<String> workflowStepNames(EntityType<?> type) {
         return Workflow.class.isAssignableFrom(type.type())
                 ? ((Workflow<?, ?>) type.factory().get()).stepNames()
                 : List.of();
     }
 
-    private static EntityBehavior probe(EntityType<?> type) {
+    private static EntityBehavior instantiate(EntityType<?> type) {
         try {
             return type.newBehavior();
         } catch (Exception failure) { // Kotlin code throws checked exceptions undeclared

@@ -1,12 +1,12 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.codec.RoundTrip;
+import dev.muster.sharding.codec.CodecRoundTrip;
 import dev.muster.sharding.testkit.KitMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A request that an entity in an {@link EntityKit} sent to another one, which is not there: the test answers in its place. An ask
- * that is not answered fails with {@link AskTimeout} when virtual time has come to its time-out.
+ * that is not answered fails with {@link AskTimeout} when virtual time has come to its timeout.
  */
 public final class Sent {
     /** What became of a request. */
@@ -50,8 +50,8 @@ public final class Sent {
      * @throws UnserializableMessage when the value is not what the request declares, or cannot be encoded
      */
     public void reply(@Nullable Object value) {
-        requireOpen();
-        message.answer().complete(RoundTrip.reply(request().getClass(), value));
+        requireAwaitingReply();
+        message.replyFuture().complete(CodecRoundTrip.roundTripReply(request().getClass(), value));
     }
 
     /**
@@ -60,8 +60,8 @@ public final class Sent {
      * @throws IllegalStateException when it was told, answered, or is too late
      */
     public void fail(EntityException failure) {
-        requireOpen();
-        message.answer().completeExceptionally(failure);
+        requireAwaitingReply();
+        message.replyFuture().completeExceptionally(failure);
     }
 
     @Override
@@ -69,10 +69,10 @@ public final class Sent {
         return kind() + " " + type().getSimpleName() + " [" + id() + "] " + request();
     }
 
-    private void requireOpen() {
-        if (kind() == Kind.TELL || message.answer().isDone()) {
+    private void requireAwaitingReply() {
+        if (kind() == Kind.TELL || message.replyFuture().isDone()) {
             throw new IllegalStateException(this + " cannot be answered: it was "
-                    + (kind() == Kind.TELL ? "told" : "answered already, or its time was up"));
+                    + (kind() == Kind.TELL ? "sent with tell" : "answered already, or it has timed out"));
         }
     }
 }

@@ -2,22 +2,22 @@ package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.References;
+import dev.muster.sharding.behavior.EntityEnvironment;
 import dev.muster.sharding.behavior.StuckWorkflows;
-import dev.muster.sharding.bridge.StoredTypes;
-import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.ShardingTallies;
+import dev.muster.sharding.bridge.StoredEntityInspectors;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.codec.WireCodec;
-import dev.muster.sharding.delivery.RetentionReader;
-import dev.muster.sharding.entity.Courier;
-import dev.muster.sharding.entity.Hosting;
+import dev.muster.sharding.delivery.ReplyRetentionReader;
+import dev.muster.sharding.entity.EntityTypeContext;
+import dev.muster.sharding.entity.OutboxSender;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.routing.Region;
+import dev.muster.sharding.routing.EntityRegion;
+import dev.muster.sharding.routing.ShardedOutboxSender;
 import dev.muster.sharding.routing.ShardedRef;
 import dev.muster.sharding.routing.ShardingNode;
-import dev.muster.sharding.routing.StoredMessages;
-import dev.muster.sharding.storage.Rebuilds;
-import dev.muster.sharding.storage.StoredLedger;
+import dev.muster.sharding.storage.RebuildLimiter;
+import dev.muster.sharding.storage.StoredDeliveryState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -32,16 +32,17 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class Sharding implements AutoCloseable {
 
     private final ProtocolTable protocol;
-    private final Map<Class<?>, Region> regions;
-    private final ShardingTallies tallies;
+    private final Map<Class<?>, EntityRegion> regions;
+    private final ShardingStats counters;
     private final ShardingNode node;
-    private final StuckWorkflows stuck;
+    private final StuckWorkflows stuckWorkflows;
 
     /** What entities find around them on a node. */
-    private record OnNode(Map<Class<?>, Region> regions, StuckWorkflows stuck) implements References {
+    private record NodeReferences(Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows)
+            implements EntityEnvironment {
         @Override
-        public <T extends Entity<T>> EntityRef<T> to(Class<T> type, String id, EntityBehavior sender) {
-            return ShardedRef.ofEntity(region(regions, type), checked(id), sender);
+        public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
+            return ShardedRef.forEntitySender(requireRegion(regions, type), requireValidId(id), sender);
         }
 
         @Override
@@ -50,16 +51,17 @@ public final class Sharding implements AutoCloseable {
         }
 
         @Override
-        public Object worker() {
+        public Object currentThread() {
             return Thread.currentThread();
         }
     }
 
-    private Sharding(ProtocolTable protocol, Map<Class<?>, Region> regions, ShardingNode node, StuckWorkflows stuck) {
-        this.stuck = stuck;
+    private Sharding(
+            ProtocolTable protocol, Map<Class<?>, EntityRegion> regions, ShardingNode node, StuckWorkflows stuck) {
+        this.stuckWorkflows = stuck;
         this.protocol = protocol;
         this.regions = Map.copyOf(regions);
-        this.tallies = node.tallies();
+        this.counters = node.counters();
         this.node = node;
     }
 
@@ -71,27 +73,27 @@ public final class Sharding implements AutoCloseable {
     public static Sharding start(ActorSystem<?> system, List<EntityType<?>> types, ShardingSettings settings) {
         ProtocolTable protocol = ProtocolTable.of(types);
         ShardingNode node = ShardingNode.start(system.classicSystem());
-        Map<Class<?>, Region> regions = new ConcurrentHashMap<>();
+        Map<Class<?>, EntityRegion> regions = new ConcurrentHashMap<>();
         StuckWorkflows stuck = new StuckWorkflows();
-        References references = new OnNode(regions, stuck);
-        Rebuilds rebuilds = new Rebuilds();
-        Courier courier = new StoredMessages(node);
+        EntityEnvironment environment = new NodeReferences(regions, stuck);
+        RebuildLimiter rebuildLimiter = new RebuildLimiter();
+        OutboxSender outboxSender = new ShardedOutboxSender(node);
         for (EntityType<?> type : types) {
-            Hosting hosting = new Hosting(
-                    protocol.ofType(type.name()),
+            EntityTypeContext typeContext = new EntityTypeContext(
+                    protocol.protocolOf(type.name()),
                     type::newBehavior,
                     type.settings(),
-                    Protocols.of(system).limit(),
-                    references,
-                    Protocols.of(system).rollout(type.name()),
+                    ProtocolRegistry.of(system).messageLimit(),
+                    environment,
+                    ProtocolRegistry.of(system).rollout(type.name()),
                     node,
-                    courier,
-                    RetentionReader.read(system.settings().config()),
-                    rebuilds);
-            regions.put(type.type(), node.host(hosting, settings));
-            StoredTypes.of(system).add(hosting);
+                    outboxSender,
+                    ReplyRetentionReader.read(system.settings().config()),
+                    rebuildLimiter);
+            regions.put(type.type(), node.startHosting(typeContext, settings));
+            StoredEntityInspectors.of(system).register(typeContext);
         }
-        node.coordinateOthers(settings);
+        node.coordinateUnhostedTypes(settings);
         if (!types.isEmpty()) {
             system.executionContext().execute(WireCodec::warmUp); // while the node joins
         }
@@ -105,7 +107,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException when the type was not given at the start, or the id is empty, too long, or not Unicode
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return ShardedRef.ofNode(region(regions, type), checked(id));
+        return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id));
     }
 
     /**
@@ -115,43 +117,47 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException as {@link #entity} does
      */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
-        return region(regions, type).ownerOf(checked(id)).thenApply(address -> address.flatMap(node::memberAt));
+        return requireRegion(regions, type)
+                .ownerOf(requireValidId(id))
+                .thenApply(address -> address.flatMap(node::memberAt));
     }
 
     /** Whether requests from this node find entities: it has joined a cluster whose nodes know it. Once true, it stays so. */
     public boolean isReady() {
-        return regions.values().stream().allMatch(Region::isRegistered);
+        return regions.values().stream().allMatch(EntityRegion::isRegistered);
     }
 
     /** How many shards of each entity type this node hosts now, by the type's name. */
     public SortedMap<String, Integer> localShards() {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.values()
-                .forEach(region -> counts.put(region.hosting().protocol().name(), region.localShards()));
+                .forEach(region -> counts.put(region.typeContext().protocol().name(), region.localShardCount()));
         return counts;
     }
 
     /** What this node has counted since it started. */
     public ShardingCounters counters() {
         return new ShardingCounters(
-                tallies.entities.sum(),
-                tallies.failures.sum(),
-                tallies.failedWrites.sum(),
-                tallies.malformedFrames.sum(),
-                tallies.unserializableMessages.sum(),
-                tallies.overloads.sum(),
-                deliveries());
+                counters.activeEntities.sum(),
+                counters.failures.sum(),
+                counters.failedWrites.sum(),
+                counters.malformedFrames.sum(),
+                counters.unserializableMessages.sum(),
+                counters.overloads.sum(),
+                deliveryCounters());
     }
 
-    private DeliveryCounters deliveries() {
+    private DeliveryCounters deliveryCounters() {
         return new DeliveryCounters(
-                tallies.strays.sum(),
-                tallies.fenced.sum(),
-                tallies.undelivered.sum(),
-                tallies.expiredAsks.sum() + tallies.lostAsks.sum(),
-                tallies.unsentRequests.sum() + tallies.unsentAnswers.sum(),
-                tallies.lostOnStreams.sum(),
-                regions.values().stream().mapToLong(Region::heldMessages).sum());
+                counters.misroutedRequests.sum(),
+                counters.fencedRequests.sum(),
+                counters.undeliveredRequests.sum(),
+                counters.expiredAsks.sum() + counters.lostAsks.sum(),
+                counters.unsentRequests.sum() + counters.unsentReplies.sum(),
+                counters.lostOnStreams.sum(),
+                regions.values().stream()
+                        .mapToLong(EntityRegion::heldMessageCount)
+                        .sum());
     }
 
     /**
@@ -161,7 +167,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException when the type was not given at the start
      */
     public List<HotEntity> hot(Class<?> type) {
-        return region(regions, type).hot();
+        return requireRegion(regions, type).hotEntities();
     }
 
     /**
@@ -171,12 +177,12 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException when the type was not given at the start
      */
     public List<UnansweredMessages> unanswered(Class<?> type) {
-        return region(regions, type).unanswered();
+        return requireRegion(regions, type).unansweredMessages();
     }
 
     /** How many such messages there are on this node. */
     public long unansweredMessages() {
-        return tallies.unansweredMessages.sum();
+        return counters.unansweredMessages.sum();
     }
 
     /**
@@ -186,7 +192,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException when the type was not given at the start
      */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
-        return stuck.ofType(storedName(type), Instant.now());
+        return stuckWorkflows.findByType(storedName(type), Instant.now());
     }
 
     /** How many workflows of each type are stuck on this node, by the type's name: see {@link #stuck}. */
@@ -194,8 +200,8 @@ public final class Sharding implements AutoCloseable {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.forEach((type, region) -> {
             if (Workflow.class.isAssignableFrom(type)) {
-                String name = region.hosting().typeName();
-                counts.put(name, stuck.ofType(name, Instant.now()).size());
+                String name = region.typeContext().typeName();
+                counts.put(name, stuckWorkflows.findByType(name, Instant.now()).size());
             }
         });
         return counts;
@@ -207,7 +213,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException when the type was not given at the start
      */
     public List<ShardView> shards(Class<?> type) {
-        return region(regions, type).views();
+        return requireRegion(regions, type).shardViews();
     }
 
     /**
@@ -216,7 +222,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException when the type was not given at the start
      */
     public String storedName(Class<?> type) {
-        return region(regions, type).hosting().protocol().name();
+        return requireRegion(regions, type).typeContext().protocol().name();
     }
 
     /**
@@ -226,12 +232,12 @@ public final class Sharding implements AutoCloseable {
      * @throws UnserializableMessage when it is no event of that type
      */
     public Object storedEvent(Class<?> type, Object stored) {
-        return region(regions, type).hosting().storage().eventIn(stored);
+        return requireRegion(regions, type).typeContext().createStorage().decodeEvent(stored);
     }
 
     /** Whether what a journal has stored for an entity is an event, and not what the entity has to remember beside its events. */
     public boolean isStoredEvent(Object stored) {
-        return !(stored instanceof StoredLedger);
+        return !(stored instanceof StoredDeliveryState);
     }
 
     /** What this node understands; equal on all nodes of a cluster. */
@@ -243,16 +249,16 @@ public final class Sharding implements AutoCloseable {
     @Override
     public void close() {}
 
-    private static Region region(Map<Class<?>, Region> regions, Class<?> type) {
-        Region region = regions.get(type);
+    private static EntityRegion requireRegion(Map<Class<?>, EntityRegion> regions, Class<?> type) {
+        EntityRegion region = regions.get(type);
         if (region == null) {
             throw new IllegalArgumentException(
-                    type.getSimpleName() + " is not an entity type of this node; add it at the start");
+                    type.getSimpleName() + " is not an entity type of this node; register it before the node starts");
         }
         return region;
     }
 
-    private static String checked(String id) {
+    private static String requireValidId(String id) {
         return EntityName.requireValidId(id);
     }
 }

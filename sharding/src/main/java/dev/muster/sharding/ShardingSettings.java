@@ -30,12 +30,12 @@ public record ShardingSettings(int shards, int movesAtOnce) {
     }
 
     /** These settings with another number of shards. */
-    public ShardingSettings withShards(int value) {
-        return new ShardingSettings(value, movesAtOnce);
+    public ShardingSettings withShards(int shardCount) {
+        return new ShardingSettings(shardCount, movesAtOnce);
     }
 
     /** These settings with another number of moves at once. */
-    public ShardingSettings withMovesAtOnce(int value) {
-        return new ShardingSettings(shards, value);
+    public ShardingSettings withMovesAtOnce(int maxMoves) {
+        return new ShardingSettings(shards, maxMoves);
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.behavior.LateReplies;
+import dev.muster.sharding.behavior.DeferredReplyQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * }));
  * }</pre>
  *
- * <p>Whoever asks waits for as long as the time-out of the ask. If the entity leaves memory, moves or restarts before it has answered, the request
- * is sent to it again. At most {@value LateReplies#MOST} requests wait in one; when there is another, the one that has waited longest fails with
+ * <p>Whoever asks waits for as long as the timeout of the ask. If the entity leaves memory, moves or restarts before it has answered, the request
+ * is sent to it again. At most {@value DeferredReplyQueue#MAX_WAITING} requests wait in one; when there is another, the one that has waited longest fails with
  * {@link Overloaded}. Only for the entity's own handlers; not thread safe.
  *
  * @param <R> the reply of the requests
  */
 public final class Waiting<R> {
-    private final LateReplies replies = new LateReplies();
+    private final DeferredReplyQueue replies = new DeferredReplyQueue();
 
     /** One in which nobody waits yet. */
     public Waiting() {}
@@ -43,7 +43,7 @@ public final class Waiting<R> {
         return replies.size();
     }
 
-    LateReplies replies() {
+    DeferredReplyQueue replies() {
         return replies;
     }
 }

@@ -1,9 +1,9 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.behavior.Addressee;
-import dev.muster.sharding.saga.Run;
+import dev.muster.sharding.behavior.OutboxTarget;
 import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepAction;
 import dev.muster.sharding.workflow.WorkflowHost;
 import dev.muster.sharding.workflow.WorkflowRunner;
@@ -80,25 +80,26 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /** Only subclasses make workflows. */
     @SuppressWarnings("unchecked") // the parameters of the requests are those of the workflow
     protected Workflow() {
-        addHandler(Start.class, start -> runner.start(((Start<W, P>) start).plan()));
+        addHandler(Start.class, start -> runner.onStart(((Start<W, P>) start).plan()));
         addHandler(GetStatus.class, request -> reply(runner.status()));
-        addHandler(AwaitEnd.class, request -> runner.awaitEnd());
-        addHandler(Retry.class, request -> runner.retry());
-        addHandler(Skip.class, skip -> runner.skip(skip.step()));
-        addHandler(Undo.class, undo -> runner.undo(undo.reason()));
-        addHandler(Due.class, due -> runner.due(due.turn()));
-        addHandler(Late.class, late -> runner.late(late.turn()));
+        addHandler(AwaitEnd.class, request -> runner.onAwaitEnd());
+        addHandler(Retry.class, request -> runner.onRetry());
+        addHandler(Skip.class, skip -> runner.onSkip(skip.step()));
+        addHandler(Undo.class, undo -> runner.onUndo(undo.reason()));
+        addHandler(Due.class, due -> runner.onWakeup(due.turn()));
+        addHandler(Late.class, late -> runner.onStepDeadline(late.turn()));
         addHandler(
-                Returned.class, call -> runner.returned(call.turn(), call.before(), call.failure(), call.isRefused()));
-        addHandler(Forget.class, request -> runner.forget());
-        behavior().keep(Run.none());
-        behavior().handlers().addTagged(runner);
+                Returned.class,
+                call -> runner.onCallCompleted(call.turn(), call.before(), call.failure(), call.isRefused()));
+        addHandler(Forget.class, request -> runner.onForget());
+        behavior().initDurableState(WorkflowState.notStarted());
+        behavior().handlers().setTaggedReplyHandler(runner);
     }
 
     /** Like {@link #on}, which does not accept the class literal of a generic record. */
     @SuppressWarnings("unchecked") // the behavior calls it only with instances of the class it was declared for
     private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
-        behavior().handlers().add(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+        behavior().handlers().addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
@@ -142,7 +143,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * but is stuck because its result cannot be kept is compensated too, with a plan that lacks that result.
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undo(String reason) {
-        return new Undo<>(wellFormed(reason));
+        return new Undo<>(sanitizeReason(reason));
     }
 
     /** Erases a workflow that is over; then its id may be used again. Refused before the end. */
@@ -158,7 +159,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException when there is a step with that name, or the workflow is constructed
      */
     protected final <R> WorkflowStep<P, R> step(String name, Function<? super P, WorkflowAction<R>> action) {
-        return add(new WorkflowStep<>(name, null, action), name);
+        return registerStep(new WorkflowStep<>(name, null, action), name);
     }
 
     /**
@@ -173,46 +174,47 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *
      * @throws IllegalStateException when another step waits for the same type
      */
-    protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> request) {
-        WorkflowStep<P, Q> step =
-                add(new WorkflowStep<>(name, request, plan -> new WorkflowAction<>(new StepAction.Receive())), name);
-        if (behavior().handled().contains(request)) {
-            throw new IllegalStateException(getClass().getSimpleName() + " has two uses for " + request.getSimpleName()
-                    + ", one of them at the step [" + name + "]; give each step that waits a request of its own");
+    protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> signalType) {
+        WorkflowStep<P, Q> step = registerStep(
+                new WorkflowStep<>(name, signalType, plan -> new WorkflowAction<>(new StepAction.AwaitSignal())), name);
+        if (behavior().handledRequestTypes().contains(signalType)) {
+            throw new IllegalStateException(getClass().getSimpleName() + " has two uses for "
+                    + signalType.getSimpleName() + ", one of them at the step [" + name
+                    + "]; give each waitFor(...) step its own request type");
         }
-        on(request, value -> runner.received(step.definition(), value));
+        on(signalType, value -> runner.onSignal(step.definition(), value));
         return step;
     }
 
-    private <R> WorkflowStep<P, R> add(WorkflowStep<P, R> step, String name) {
-        behavior().handlers().requireConstructor("the step [" + name + "]");
+    private <R> WorkflowStep<P, R> registerStep(WorkflowStep<P, R> step, String name) {
+        behavior().handlers().requireInConstructor("the step [" + name + "]");
         Unicode.requireWellFormed("the name of a step", name);
         if (name.isEmpty() || !runner.addStep(step.definition())) {
-            throw new IllegalStateException(getClass().getSimpleName() + " must have one step with the name [" + name
-                    + "], and names must not be empty");
+            throw new IllegalStateException(getClass().getSimpleName() + " must have only one step with the name ["
+                    + name + "], and step names must not be empty");
         }
         return step;
     }
 
-    private static String wellFormed(String reason) {
-        return Unicode.truncate(Objects.requireNonNullElse(reason, ""), Saga.LONGEST_REASON);
+    private static String sanitizeReason(String reason) {
+        return Unicode.truncate(Objects.requireNonNullElse(reason, ""), Saga.MAX_REASON_LENGTH);
     }
 
     /**
      * Erases each workflow some time after it has ended; call this in the constructor. By default it stays until
      * {@link #forget}.
      *
-     * @param time zero or less means at once, and one that is too long to represent means never
+     * @param duration zero or less means at once, and one that is too long to represent means never
      */
-    protected final void forgetAfter(Duration time) {
-        behavior().handlers().requireConstructor("forgetAfter(...)");
-        runner.forgetAfter(time);
+    protected final void forgetAfter(Duration duration) {
+        behavior().handlers().requireInConstructor("forgetAfter(...)");
+        runner.setRetention(duration);
     }
 
     /** Asks an entity: once in effect, and for as long as it takes. If it refuses, what was done is undone. */
     protected final <E extends Entity<E>, R> WorkflowAction<R> ask(Class<E> type, String id, Request<E, R> request) {
-        Addressee to = Addressee.of(entity(type, id));
-        return new WorkflowAction<>(new StepAction.Ask(to.name(), to.encoded(request)));
+        OutboxTarget to = OutboxTarget.of(entity(type, id));
+        return new WorkflowAction<>(new StepAction.Ask(to.entityName(), to.encodeRequest(request)));
     }
 
     /**
@@ -245,9 +247,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /** Waits for a time. Zero or less means no wait, and a time that is too long to represent means forever. */
-    protected final WorkflowAction<Void> pause(Duration time) {
+    protected final WorkflowAction<Void> pause(Duration duration) {
         return new WorkflowAction<>(
-                new StepAction.Pause(Objects.requireNonNull(time, "the time of a pause must not be null")));
+                new StepAction.Pause(Objects.requireNonNull(duration, "the time of a pause must not be null")));
     }
 
     /** Does nothing; what is kept of it is null. */
@@ -260,7 +262,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * outcome is unknown, the workflow is {@code STUCK} instead.
      */
     protected final <R> WorkflowAction<R> refuse(String reason) {
-        return new WorkflowAction<>(new StepAction.Refuse(wellFormed(reason)));
+        return new WorkflowAction<>(new StepAction.Refuse(sanitizeReason(reason)));
     }
 
     /**
@@ -285,7 +287,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     private final class RunnerHost implements WorkflowHost<W, P> {
         @Override
-        public Class<?> type() {
+        public Class<?> workflowClass() {
             return Workflow.this.getClass();
         }
 
@@ -300,29 +302,30 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         }
 
         @Override
-        public Persisted<Run<P>> save(Run<P> state) {
-            behavior().turn().persists();
+        public Persisted<WorkflowState<P>> prepareSave(WorkflowState<P> state) {
+            behavior().sideEffects().markWriteStarted();
             return new Persisted<>(Workflow.this, state);
         }
 
         @Override
-        public Persisted<Run<P>> erase() {
-            behavior().turn().persists();
+        public Persisted<WorkflowState<P>> prepareErase() {
+            behavior().sideEffects().markWriteStarted();
             return new Persisted<>(Workflow.this);
         }
 
         @Override
-        public Request<W, Void> dueRequest(int turn) {
+        public Request<W, Void> createWakeupRequest(int turn) {
             return new Due<W, P>(turn);
         }
 
         @Override
-        public Request<W, Void> lateRequest(int turn) {
+        public Request<W, Void> createDeadlineRequest(int turn) {
             return new Late<W, P>(turn);
         }
 
         @Override
-        public Request<W, Void> returnedRequest(int turn, int failuresBefore, String failure, boolean isRefused) {
+        public Request<W, Void> createCallCompletedRequest(
+                int turn, int failuresBefore, String failure, boolean isRefused) {
             return new Returned<W, P>(turn, failuresBefore, failure, isRefused);
         }
     }

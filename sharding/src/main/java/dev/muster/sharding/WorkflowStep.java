@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
  * @param <R> what comes of the step
  */
 public final class WorkflowStep<P, R> {
-    private static final Duration MAX_PAUSE = Duration.ofMillis(Long.MAX_VALUE);
+    private static final Duration MAX_BACKOFF = Duration.ofMillis(Long.MAX_VALUE);
 
     private final String name;
     private final StepDefinition<P, R> definition;
 
-    WorkflowStep(String name, @Nullable Class<?> signal, Function<? super P, WorkflowAction<R>> action) {
+    WorkflowStep(String name, @Nullable Class<?> signalType, Function<? super P, WorkflowAction<R>> action) {
         this.name = name;
-        this.definition = new StepDefinition<>(name, signal, plan -> unwrap("step", action.apply(plan)));
+        this.definition = new StepDefinition<>(name, signalType, plan -> unwrap("step", action.apply(plan)));
     }
 
     /** Says what undoes the step, when a later one is refused. Steps without this are passed over then. */
-    public WorkflowStep<P, R> undo(Function<? super P, ? extends WorkflowAction<?>> what) {
-        definition.setUndo(what == null ? null : plan -> unwrap("undo", what.apply(plan)));
+    public WorkflowStep<P, R> undo(Function<? super P, ? extends WorkflowAction<?>> compensation) {
+        definition.setCompensation(compensation == null ? null : plan -> unwrap("undo", compensation.apply(plan)));
         return this;
     }
 
@@ -39,40 +39,40 @@ public final class WorkflowStep<P, R> {
      * step("reserve", plan -> ask(Hall.class, plan.hall(), new Reserve())).keep(Plan::withSeat);
      * }</pre>
      *
-     * @param into makes the new plan of the present one and the reply
+     * @param updatePlan makes the new plan of the present one and the reply
      */
-    public WorkflowStep<P, R> keep(BiFunction<? super P, ? super R, ? extends P> into) {
-        definition.setKeep(into);
+    public WorkflowStep<P, R> keep(BiFunction<? super P, ? super R, ? extends P> updatePlan) {
+        definition.setKeepFunction(updatePlan);
         return this;
     }
 
     /**
      * Says how often an outside service is called before the workflow is undone. Default: 10 times, with pauses from 1 second on.
      *
-     * @param times at least 1
-     * @param firstPause after the first failure; it doubles with each further one, up to an hour
+     * @param maxAttempts at least 1
+     * @param firstBackoff after the first failure; it doubles with each further one, up to an hour
      */
-    public WorkflowStep<P, R> retry(int times, Duration firstPause) {
-        if (times < 1 || firstPause.compareTo(Duration.ofMillis(1)) < 0) {
-            throw new IllegalArgumentException("the step [" + name
-                    + "] must be tried at least once, with pauses of at least 1 ms, was retry(" + times + ", "
-                    + firstPause + ")");
+    public WorkflowStep<P, R> retry(int maxAttempts, Duration firstBackoff) {
+        if (maxAttempts < 1 || firstBackoff.compareTo(Duration.ofMillis(1)) < 0) {
+            throw new IllegalArgumentException(
+                    "the step [" + name + "] must be tried at least once, with a backoff of at least 1 ms, was retry("
+                            + maxAttempts + ", " + firstBackoff + ")");
         }
-        definition.setRetry(times, firstPause.compareTo(MAX_PAUSE) < 0 ? firstPause : MAX_PAUSE);
+        definition.setRetry(maxAttempts, firstBackoff.compareTo(MAX_BACKOFF) < 0 ? firstBackoff : MAX_BACKOFF);
         return this;
     }
 
     /**
      * Sets a deadline: if the step is not done by then, the workflow is undone. By default a step has no deadline.
      *
-     * @param limit must be positive; one that is too long to represent means never
+     * @param timeout must be positive; one that is too long to represent means never
      */
-    public WorkflowStep<P, R> within(Duration limit) {
-        if (limit.isNegative() || limit.isZero()) {
+    public WorkflowStep<P, R> within(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException(
-                    "the step [" + name + "] must have some time, was within(" + limit + ")");
+                    "the step [" + name + "] must have a positive timeout, was within(" + timeout + ")");
         }
-        definition.setWithin(limit);
+        definition.setTimeout(timeout);
         return this;
     }
 
@@ -80,11 +80,11 @@ public final class WorkflowStep<P, R> {
         return definition;
     }
 
-    private StepAction unwrap(String method, @Nullable WorkflowAction<?> what) {
-        if (what == null) {
-            throw new IllegalStateException("the function of " + method + "(...) for [" + name
-                    + "] returned null; where there is nothing to do, return nothing()");
+    private StepAction unwrap(String declaringMethod, @Nullable WorkflowAction<?> action) {
+        if (action == null) {
+            throw new IllegalStateException("the function of " + declaringMethod + "(...) for [" + name
+                    + "] returned null; return nothing() if there is nothing to do");
         }
-        return what.action();
+        return action.action();
     }
 }

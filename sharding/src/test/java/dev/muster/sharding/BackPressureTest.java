@@ -99,7 +99,7 @@ class BackPressureTest {
     }
 
     @Test
-    void a_blocked_request_fails_for_good_when_a_read_behind_it_runs_short_of_time() {
+    void a_blocked_request_fails_permanently_when_a_read_behind_it_nears_its_timeout() {
         fill("stalled", unanswerable());
         EntityRef<Programmable> entity = node.entity("stalled");
         AtomicInteger replies = new AtomicInteger();
@@ -112,13 +112,14 @@ class BackPressureTest {
 
         CompletionStage<Void> asked = entity.ask(blocked);
         CompletionStage<Void> askedOnce = entity.once("key").ask(blocked, PATIENCE);
-        List<String> notes = EntityException.unwrapped(entity.ask(new Notes(), Duration.ofSeconds(6)));
+        List<String> notes = EntityException.joinAndUnwrap(entity.ask(new Notes(), Duration.ofSeconds(6)));
 
         assertThat(notes).isEmpty();
         for (CompletionStage<Void> failed : List.of(asked, askedOnce)) {
             assertThatExceptionOfType(NotOwner.class)
-                    .isThrownBy(() -> EntityException.unwrapped(failed))
-                    .withMessageContainingAll("1000 messages to others", "later requests have gone ahead");
+                    .isThrownBy(() -> EntityException.joinAndUnwrap(failed))
+                    .withMessageContainingAll(
+                            "its outbox has 1000 unanswered messages", "later requests have gone ahead");
         }
         assertThat(replies)
                 .as("the reply function of a write that is never attempted")

@@ -86,7 +86,7 @@ class BackoffTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("each_kind")
-    void the_second_failure_in_a_row_keeps_it_down_and_what_failed_is_not_tried_again(Subject<?> subject) {
+    void a_second_consecutive_failure_starts_the_backoff_and_the_request_is_not_retried(Subject<?> subject) {
         long before = sharding.counters().failures();
         assertFails(subject.failing(), " failed: ");
         assertThat(subject.working()).as("back at once").succeedsWithin(1, TimeUnit.MINUTES);
@@ -97,8 +97,8 @@ class BackoffTest {
         assertFails(subject.failing(), " failed: ");
         assertFails(first, " failed: ");
 
-        assertFails(subject.working(), " failed 2 times in a row and starts again in ");
-        assertFails(subject.failing(), " failed 2 times in a row and starts again in ");
+        assertFails(subject.working(), " failed 2 times in a row and restarts in ");
+        assertFails(subject.failing(), " failed 2 times in a row and restarts in ");
 
         eventually(subject);
         assertThat(sharding.counters().failures() - before).isEqualTo(4);
@@ -106,7 +106,7 @@ class BackoffTest {
 
     @Test
     @Tag("slow")
-    void a_remembered_entity_that_is_called_while_it_is_down_comes_back_when_its_time_has_come() {
+    void a_remembered_entity_that_is_asked_during_its_backoff_restarts_afterward() {
         EntityRef<Dreamer> dreamer = sharding.entity(Dreamer.class, "deep");
         Sleepyhead.ASLEEP.add("deep");
         assertFails(dreamer.ask(new Dreamer.Rouse()).toCompletableFuture(), " could not start: ");
@@ -128,11 +128,11 @@ class BackoffTest {
     }
 
     @Test
-    void an_entity_that_cannot_start_is_tried_less_and_less_often() {
+    void an_entity_that_cannot_start_is_retried_with_a_growing_backoff() {
         EntityRef<Sleepyhead> head = sharding.entity(Sleepyhead.class, "tired");
         Sleepyhead.ASLEEP.add("tired");
         assertFails(head.ask(new Sleepyhead.Wake()).toCompletableFuture(), " could not start: ");
-        eventuallyFails(head, " failed 2 times in a row and starts again in ");
+        eventuallyFails(head, " failed 2 times in a row and restarts in ");
         Sleepyhead.ASLEEP.clear();
 
         List<CompletableFuture<Integer>> refused = IntStream.range(0, 20)

@@ -55,7 +55,7 @@ class BlockedThreadsTest {
     }
 
     @Test
-    void an_ask_ends_when_its_time_is_up() throws InterruptedException {
+    void an_ask_times_out_while_threads_are_blocked() throws InterruptedException {
         block(DispatcherSelector.defaultDispatcher());
 
         CompletableFuture<List<String>> answer =
@@ -69,7 +69,7 @@ class BlockedThreadsTest {
 
     @Test
     @Tag("slow")
-    void who_waits_for_an_ask_needs_no_other_thread_to_end_it() throws InterruptedException {
+    void a_thread_that_waits_for_an_ask_times_it_out_without_another_thread() throws InterruptedException {
         block(DispatcherSelector.defaultDispatcher());
         block(DispatcherSelector.fromConfig("muster.sharding.expiry-dispatcher"));
 

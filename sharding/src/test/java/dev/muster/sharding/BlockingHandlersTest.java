@@ -83,7 +83,7 @@ class BlockingHandlersTest {
         onApply = () -> {};
         database.close();
         log.close();
-        patiently().until(() -> threads.blockedThreads() == 0);
+        patiently().until(() -> threads.blockedThreadCount() == 0);
     }
 
     @Test
@@ -94,7 +94,7 @@ class BlockingHandlersTest {
         node.entity("unrelated").await(new Note("stored"));
 
         assertThat(node.notes("unrelated")).containsExactly("stored");
-        assertThat(threads.saturation()).isEmpty();
+        assertThat(threads.saturationReason()).isEmpty();
     }
 
     @Test
@@ -178,7 +178,7 @@ class BlockingHandlersTest {
 
     @Test
     void a_blocked_handler_is_logged_once_with_entity_request_and_stack() {
-        long countedBefore = threads.blockedHandlers();
+        long countedBefore = threads.blockedHandlerCount();
 
         node.entity("first\nERROR").tell(run(this::queryDatabase));
         patiently().until(() -> !log.containing("[first\\nERROR]").isEmpty());
@@ -190,7 +190,7 @@ class BlockingHandlersTest {
                     .contains("has blocked its thread for more than 1 s while handling Programmable.Run");
             assertThat(methodsIn(event)).contains("queryDatabase");
         });
-        assertThat(threads.blockedHandlers() - countedBefore).isEqualTo(2);
+        assertThat(threads.blockedHandlerCount() - countedBefore).isEqualTo(2);
     }
 
     @Test
@@ -240,11 +240,11 @@ class BlockingHandlersTest {
         CompletableFuture<Void> reply = new CompletableFuture<>();
         try {
             IntStream.range(0, 100).forEach(i -> limited.executor().execute(reply::join));
-            patiently().until(() -> limited.blockedHandlers() == 100);
+            patiently().until(() -> limited.blockedHandlerCount() == 100);
             limited.executor().execute(reply::join); // It is counted after the grace period of saturation has passed.
-            patiently().until(() -> limited.blockedHandlers() == 101);
+            patiently().until(() -> limited.blockedHandlerCount() == 101);
 
-            assertThat(limited.saturation()).isEmpty();
+            assertThat(limited.saturationReason()).isEmpty();
         } finally {
             reply.complete(null);
             kit.shutdownTestKit();

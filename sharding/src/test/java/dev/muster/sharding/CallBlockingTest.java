@@ -57,7 +57,7 @@ class CallBlockingTest {
     }
 
     @Test
-    void a_refusal_compensates_the_earlier_steps() {
+    void a_rejection_compensates_the_earlier_steps() {
         List<String> calls = new ArrayList<>();
 
         Harness workflow = new Harness(steps -> {

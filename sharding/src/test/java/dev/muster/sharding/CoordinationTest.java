@@ -41,7 +41,7 @@ class CoordinationTest {
     }
 
     @Test
-    void all_shards_get_a_home_once_some_are_in_use_and_only_those_of_a_leaving_node_move() {
+    void all_shards_are_allocated_after_first_use_and_only_those_of_a_leaving_node_move() {
         Sharding first = join();
         join();
         List<String> doors = oneInEachShard();

@@ -70,7 +70,7 @@ class DurableStateTest {
     }
 
     @Test
-    void an_acknowledged_state_is_there_after_passivation() {
+    void an_acknowledged_state_survives_passivation() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "idle");
         shelf.await(new Shelf.Put(BOOK));
         shelf.await(new Shelf.Put(new Book("b")));
@@ -85,7 +85,7 @@ class DurableStateTest {
     }
 
     @Test
-    void a_refused_write_fails_its_caller_at_once_and_the_entity_comes_back_with_what_is_stored() {
+    void a_rejected_write_fails_its_caller_immediately_and_the_entity_recovers_its_stored_state() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "fenced");
         shelf.await(new Shelf.Put(BOOK));
         TestStates.FENCED.set(true);
@@ -100,7 +100,7 @@ class DurableStateTest {
     }
 
     @Test
-    void requests_behind_a_failed_write_are_told_at_once_that_nothing_was_done() {
+    void requests_queued_behind_a_failed_write_fail_immediately_without_effect() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "behind");
         shelf.await(new Shelf.Look());
         CompletableFuture<Void> gate = new CompletableFuture<>();
@@ -127,7 +127,7 @@ class DurableStateTest {
     }
 
     @Test
-    void requests_beyond_the_bound_are_refused_while_a_write_is_held_back() {
+    void requests_beyond_the_queue_limit_are_rejected_during_a_slow_write() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "besieged");
         shelf.await(new Shelf.Look());
         CompletableFuture<Void> gate = new CompletableFuture<>();
@@ -152,7 +152,7 @@ class DurableStateTest {
     }
 
     @Test
-    void an_unreadable_state_answers_whoever_waits_and_is_tried_again() {
+    void an_unreadable_state_fails_the_waiting_request_and_recovery_is_retried() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "unreadable");
         TestStates.UNREADABLE.set(true);
 
@@ -165,7 +165,7 @@ class DurableStateTest {
     }
 
     @Test
-    void a_failing_handler_answers_its_caller_and_those_that_wait_are_served() {
+    void a_failing_handler_fails_its_caller_and_queued_requests_are_still_handled() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "failing");
         shelf.await(new Shelf.Put(BOOK));
         CompletableFuture<Void> jammed = shelf.ask(new Shelf.Jam("stuck")).toCompletableFuture();
@@ -184,7 +184,7 @@ class DurableStateTest {
     }
 
     @Test
-    void an_entity_asks_another_and_brings_its_answer_home() {
+    void an_entity_asks_another_and_pipes_the_reply_to_itself() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "asking");
         sharding.entity(Counter.class, "asked").await(new Counter.Add(6));
 

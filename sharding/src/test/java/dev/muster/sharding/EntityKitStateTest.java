@@ -19,7 +19,7 @@ class EntityKitStateTest {
     private final EntityKit<Shelf> shelf = EntityKit.of(Shelf::new, "s1");
 
     @Test
-    void the_reply_is_made_of_the_saved_state() {
+    void the_reply_is_computed_from_the_saved_state() {
         assertThat(shelf.ask(new Shelf.Put(BOOK)).reply()).isEqualTo(1);
         assertThat(shelf.ask(new Shelf.Put(new Box(List.of(BOOK)))).reply()).isEqualTo(2);
 
@@ -38,7 +38,7 @@ class EntityKitStateTest {
     }
 
     @Test
-    void an_erased_entity_begins_anew() {
+    void an_erased_entity_restarts_in_its_initial_state() {
         shelf.ask(new Shelf.Put(BOOK));
 
         assertThat(shelf.ask(new Shelf.Clear()).reply()).isEqualTo(1);
@@ -55,7 +55,7 @@ class EntityKitStateTest {
     }
 
     @Test
-    void what_is_saved_stays_when_the_reply_fails_and_fields_do_not() {
+    void a_failing_reply_function_keeps_the_saved_state_but_resets_the_fields() {
         assertThatExceptionOfType(EntityFailed.class).isThrownBy(() -> shelf.ask(new Shelf.Jam("stuck")));
 
         assertThat(shelf.state()).isEqualTo(new Stock(List.of(), -1));
@@ -74,7 +74,7 @@ class EntityKitStateTest {
     }
 
     @Test
-    void a_state_must_be_something() {
+    void saving_a_null_state_fails() {
         EntityKit<Tower> tower = EntityKit.of(Tower::new, "t");
 
         assertThatExceptionOfType(EntityFailed.class)
@@ -98,7 +98,7 @@ class EntityKitStateTest {
     }
 
     @Test
-    void an_ask_that_the_test_fails_comes_home_as_its_failure() {
+    void a_failure_that_the_test_injects_into_an_ask_is_piped_to_the_entity() {
         shelf.ask(new Shelf.Count("visits"));
 
         shelf.sent().get(0).fail(new Overloaded("busy"));
@@ -118,7 +118,7 @@ class EntityKitStateTest {
     }
 
     @Test
-    void a_reply_of_another_type_than_declared_is_refused() {
+    void a_reply_of_the_wrong_type_is_rejected() {
         shelf.ask(new Shelf.Count("visits"));
 
         assertThatExceptionOfType(UnserializableMessage.class)
@@ -126,7 +126,7 @@ class EntityKitStateTest {
     }
 
     @Test
-    void what_an_entity_sends_itself_is_handled_after_the_request_in_hand() {
+    void a_request_to_itself_is_handled_after_the_current_request() {
         shelf.ask(new Shelf.Nudge());
 
         assertThat(shelf.state()).isEqualTo(new Stock(List.of(new Book("nudged s1")), 0));
@@ -134,18 +134,18 @@ class EntityKitStateTest {
     }
 
     @Test
-    void requests_are_refused_while_too_many_pipes_are_under_way() {
+    void requests_are_rejected_while_too_many_pipes_are_pending() {
         shelf.ask(new Shelf.Flood(1000));
 
         assertThatExceptionOfType(Overloaded.class)
                 .isThrownBy(() -> shelf.ask(new Shelf.Put(BOOK)))
-                .withMessage("Shelf [s1] has 1000 pipes under way");
+                .withMessage("Shelf [s1] has 1000 pending pipes");
         shelf.restart();
         assertThat(shelf.ask(new Shelf.Put(BOOK)).reply()).isEqualTo(1);
     }
 
     @Test
-    void a_type_whose_state_cannot_travel_is_refused_at_the_start() {
+    void a_type_with_an_unserializable_state_is_rejected_when_the_kit_is_created() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> EntityKit.of(Rock::new, "r"))
                 .withMessageContaining("the state of Rock cannot be serialized");

@@ -18,7 +18,7 @@ class EntityKitTest {
     private final EntityKit<Gadget> gadget = EntityKit.of(Gadget::new, "g1");
 
     @Test
-    void the_reply_is_made_of_the_state_after_the_events() {
+    void the_reply_is_computed_from_the_state_after_the_events() {
         Outcome<Long> outcome = counter.ask(new Counter.Add(3));
 
         assertThat(outcome.reply()).isEqualTo(3L);
@@ -36,7 +36,7 @@ class EntityKitTest {
     }
 
     @Test
-    void an_outcome_says_what_it_is_in_the_message_of_an_assertion() {
+    void an_outcome_describes_its_reply_or_failure_in_to_string() {
         assertThat(counter.ask(new Counter.Add(3))).hasToString("replied [3]");
         assertThat(counter.ask(new Counter.Add(0)))
                 .hasToString("failed: dev.muster.sharding.RequestRejected: by must not be 0");
@@ -99,14 +99,14 @@ class EntityKitTest {
     }
 
     @Test
-    void a_pipe_brings_its_value_home_as_a_request() {
+    void a_pipe_delivers_its_value_as_a_request() {
         gadget.ask(new Gadget.Fetch("x"));
 
         assertThat(gadget.ask(new Gadget.Last()).reply()).isEqualTo("x@g1");
     }
 
     @Test
-    void an_erased_entity_begins_anew_without_its_timers_and_pipes() {
+    void an_erased_entity_restarts_without_its_timers_and_pipes() {
         EntityKit<Diary> diary = EntityKit.of(Diary::new, "d");
         Diary.LETTER.set(new CompletableFuture<>());
         diary.ask(new Diary.Write("secret"));
@@ -126,8 +126,10 @@ class EntityKitTest {
     }
 
     @Test
-    void an_entity_without_memory_has_no_state() {
-        assertThatIllegalStateException().isThrownBy(gadget::state).withMessage("Gadget keeps no state");
+    void an_entity_that_stores_nothing_has_no_state() {
+        assertThatIllegalStateException()
+                .isThrownBy(gadget::state)
+                .withMessage("Gadget has no state because it is not a persistent entity");
     }
 
     @Test
@@ -142,7 +144,7 @@ class EntityKitTest {
     }
 
     @Test
-    void the_constructor_knows_neither_state_nor_id() {
+    void state_and_id_are_unavailable_in_the_constructor() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h"))
                 .withMessageContaining("state() of Hasty must not be called in the constructor");
@@ -194,7 +196,7 @@ class EntityKitTest {
     }
 
     @Test
-    void what_is_larger_than_a_node_here_would_take_is_refused() {
+    void the_kit_enforces_the_configured_message_size_limit() {
         EntityKit<Repeater> kit = EntityKit.of(Repeater::new, "r");
         assertThat(kit.ask(new Repeater.Repeat("x", 1_000_000)).reply()).hasSize(1_000_000);
         System.setProperty("muster.largest-message", "64 KiB");

@@ -77,7 +77,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void an_idle_entity_leaves_memory_and_comes_back_with_the_next_request() {
+    void an_idle_entity_is_passivated_and_the_next_request_reactivates_it() {
         guest.ask(new Guest.Greet());
         guest.advance(IDLE.minusMillis(1));
         assertThat(guest.ask(new Guest.Greet()).reply()).isEqualTo(2);
@@ -90,7 +90,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void it_leaves_only_once() {
+    void an_idle_entity_is_passivated_only_once() {
         guest.advance(IDLE.multipliedBy(10));
         guest.restart();
 
@@ -98,7 +98,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void it_stays_while_a_timer_runs() {
+    void a_running_timer_prevents_passivation() {
         guest.ask(new Guest.Remind(IDLE.multipliedBy(3)));
 
         guest.advance(IDLE.multipliedBy(4).minusMillis(1));
@@ -109,7 +109,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void it_stays_until_a_timer_that_repeats_is_cancelled() {
+    void a_repeating_timer_prevents_passivation_until_it_is_canceled() {
         guest.ask(new Guest.Repeat(IDLE.multipliedBy(2)));
         guest.advance(IDLE.multipliedBy(4));
         guest.ask(new Guest.Calm());
@@ -119,7 +119,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void it_stays_while_a_pipe_is_under_way() {
+    void a_pending_pipe_prevents_passivation() {
         guest.ask(new Guest.AwaitLetter());
         guest.advance(IDLE.multipliedBy(3));
         letter.complete("read");
@@ -129,7 +129,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void it_is_idle_for_as_long_as_its_settings_say() {
+    void the_idle_time_comes_from_the_settings() {
         EntityKit<Guest> patient = EntityKit.of(
                 () -> new Guest(letter, lived), "p", EntitySettings.defaults().withPassivateAfter(Duration.ofHours(1)));
         EntityKit<Guest> remembered = EntityKit.of(
@@ -145,7 +145,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void an_entity_reads_the_clock_of_its_test() {
+    void an_entity_reads_the_virtual_clock() {
         Instant begin = guest.now();
         guest.advance(Duration.ofSeconds(90));
         assertThat(guest.ask(new Guest.Clock()).reply())
@@ -158,7 +158,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void what_became_due_while_an_entity_was_away_happens_at_once() {
+    void a_deadline_that_passed_while_the_entity_was_inactive_fires_immediately() {
         guest.ask(new Guest.Remind(Duration.ofHours(-1)));
 
         guest.ask(new Guest.Greet());
@@ -167,7 +167,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void whoever_waits_for_an_answer_brings_it_back() {
+    void a_deferred_request_reactivates_a_passivated_entity() {
         EntityKit<Order> order =
                 EntityKit.of(Order::new, "o", EntitySettings.defaults().withAskTimeout(IDLE.multipliedBy(4)));
         Outcome<Long> buyer = order.ask(new Order.AwaitPayment());
@@ -179,7 +179,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void there_is_no_time_in_the_constructor() {
+    void now_is_unavailable_in_the_constructor() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h"))
                 .withMessageContaining("now() of Hasty must not be called in the constructor");
@@ -235,7 +235,7 @@ class EntityKitTimeTest {
     }
 
     @Test
-    void an_event_that_cannot_be_read_is_named_and_changes_nothing() {
+    void an_unreadable_event_is_named_in_the_failure_and_changes_nothing() {
         EntityKit<Purse> purse = EntityKit.of(Purse::new, "p");
         purse.ask(new Purse.Add(1));
 

@@ -60,7 +60,7 @@ class EntitySettingsTest {
     }
 
     @Test
-    void a_value_out_of_range_is_named_with_its_range() {
+    void a_value_out_of_range_is_rejected_with_its_name_and_range() {
         BAD.forEach((sentence, change) -> assertThatIllegalArgumentException()
                 .isThrownBy(() -> change.apply(DEFAULTS))
                 .withMessage(sentence));
@@ -68,7 +68,7 @@ class EntitySettingsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 10_000_000})
-    void the_ends_of_a_range_are_in_it(int value) {
+    void range_bounds_are_inclusive(int value) {
         assertThat(DEFAULTS.withCapacity(value).passivation().capacity()).isEqualTo(value);
         assertThat(DEFAULTS.withHeldMessages(value).heldMessages()).isEqualTo(value);
     }

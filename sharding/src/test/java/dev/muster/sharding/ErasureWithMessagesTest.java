@@ -235,7 +235,7 @@ class ErasureWithMessagesTest {
     }
 
     @Test
-    void a_receiver_that_asks_an_erased_sender_does_not_activate_it() {
+    void a_receiver_that_queries_an_erased_sender_does_not_activate_it() {
         node.run(
                 "gone", self -> self.send("survivor", List.of(new Note("paid"))).thenDone());
         node.entity("gone").await(new Erase());

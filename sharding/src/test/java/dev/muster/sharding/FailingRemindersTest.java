@@ -68,7 +68,7 @@ class FailingRemindersTest {
     }
 
     @Test
-    void later_reminders_come_in_their_order_though_earlier_ones_throw() {
+    void later_reminders_fire_in_order_although_earlier_ones_throw() {
         EntityRef<Alarm> alarm = sharding.entity(Alarm.class, "some broken");
 
         alarm.await(new Alarm.Arm(List.of("broken 1", "tea", "broken 2", "lunch", "dinner")));
@@ -78,7 +78,7 @@ class FailingRemindersTest {
 
     @Test
     @Tag("chaos") // takes half a minute
-    void one_that_has_thrown_comes_again() {
+    void a_reminder_whose_handler_threw_fires_again() {
         EntityRef<Alarm> alarm = sharding.entity(Alarm.class, "mended");
         alarm.await(new Alarm.Arm(List.of("mended", "tea")));
         awaitRung(alarm, "tea");

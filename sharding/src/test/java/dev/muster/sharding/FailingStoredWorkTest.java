@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.delivery.Agenda;
-import dev.muster.sharding.delivery.AgendaActor;
+import dev.muster.sharding.delivery.WakeupSchedule;
+import dev.muster.sharding.delivery.WakeupScheduleActor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,7 +97,7 @@ class FailingStoredWorkTest {
     }
 
     @Test
-    void a_reminder_whose_write_is_refused_lets_the_others_fire() {
+    void a_reminder_whose_write_is_rejected_lets_the_others_fire() {
         Run refused = run(self -> self.note(FencingJournal.REFUSED_TEXT).thenDone());
 
         node.run(
@@ -111,7 +111,7 @@ class FailingStoredWorkTest {
     }
 
     @Test
-    void a_sender_stays_listed_while_it_is_out_of_memory() {
+    void a_sender_with_unanswered_messages_stays_listed_while_it_is_passivated() {
         Run poison = run(receiver -> null);
         node.run(
                 "sleeper",
@@ -133,11 +133,11 @@ class FailingStoredWorkTest {
         patiently().until(() -> Programmable.PASSIVATIONS.contains("unlisted"));
         Adapter.toClassic(node.kit().system())
                 .actorSelection("/system/sharding/Programmable/*/*")
-                .tell(new AgendaActor.Next("unlisted", Agenda.NEVER), ActorRef.noSender());
+                .tell(new WakeupScheduleActor.Reschedule("unlisted", WakeupSchedule.NEVER), ActorRef.noSender());
 
         node.notes("unlisted");
 
-        assertThat(EntityException.unwrapped(fired.orTimeout(1, TimeUnit.MINUTES)))
+        assertThat(EntityException.joinAndUnwrap(fired.orTimeout(1, TimeUnit.MINUTES)))
                 .isAfterOrEqualTo(due);
     }
 
@@ -153,7 +153,7 @@ class FailingStoredWorkTest {
         Adapter.toClassic(node.kit().system())
                 .actorSelection("/system/sharding/Programmable/*/*")
                 .tell(
-                        new AgendaActor.Enter("never-used", 0, failure -> registered.complete(null)),
+                        new WakeupScheduleActor.Register("never-used", 0, failure -> registered.complete(null)),
                         ActorRef.noSender());
 
         assertThat(registered).succeedsWithin(PATIENCE);

@@ -66,7 +66,7 @@ class ForgetTest {
     }
 
     @Test
-    void an_erased_entity_answers_with_its_last_state_and_begins_anew() {
+    void an_erased_entity_replies_with_its_last_state_and_restarts_in_its_initial_state() {
         for (int i = 1; i <= 7; i++) {
             assertThat(diary.await(new Write("secret"))).isEqualTo(i);
         }
@@ -80,7 +80,7 @@ class ForgetTest {
     }
 
     @Test
-    void an_erased_entity_with_a_state_of_its_own_begins_anew() {
+    void an_erased_durable_entity_restarts_in_its_initial_state() {
         shelf.await(new Shelf.Put(new Book("a")));
 
         assertThat(shelf.await(new Shelf.Clear())).isEqualTo(1);
@@ -90,7 +90,7 @@ class ForgetTest {
     }
 
     @Test
-    void the_answer_comes_after_the_erasure_and_whoever_waits_finds_the_new_entity_in_order() {
+    void the_reply_follows_the_erasure_and_queued_requests_reach_the_new_entity_in_order() {
         diary.await(new Write("secret"));
         CompletableFuture<Void> gate = new CompletableFuture<>();
         FencingJournal.GATE.set(gate);
@@ -111,7 +111,7 @@ class ForgetTest {
     }
 
     @Test
-    void when_the_erasure_fails_the_entity_goes_on_from_what_is_stored() {
+    void after_a_failed_erasure_the_entity_continues_from_its_stored_state() {
         diary.await(new Write("kept"));
         shelf.await(new Shelf.Put(new Book("kept")));
         FencingJournal.FENCED.set(true);
@@ -131,7 +131,7 @@ class ForgetTest {
     }
 
     @Test
-    void an_entity_is_erased_though_its_answer_fails() {
+    void an_entity_is_erased_although_its_reply_function_throws() {
         diary.await(new Write("secret"));
 
         assertThatExceptionOfType(EntityFailed.class)
@@ -142,7 +142,7 @@ class ForgetTest {
     }
 
     @Test
-    void timers_end_with_the_entity_that_started_them() {
+    void erasure_cancels_the_timers() {
         diary.await(new Remind("old", Duration.ofMillis(100)));
         diary.await(new Burn());
         diary.await(new Remind("new", Duration.ofMillis(300)));
@@ -153,7 +153,7 @@ class ForgetTest {
     }
 
     @Test
-    void what_the_erased_entity_waited_for_does_not_reach_the_new_one() {
+    void pending_pipe_results_of_an_erased_entity_do_not_reach_the_new_one() {
         CompletableFuture<String> letter = new CompletableFuture<>();
         Diary.LETTER.set(letter);
         diary.await(new Diary.AwaitLetter());

@@ -2,9 +2,9 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.behavior.OutboxTarget;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.EntityName;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,15 +53,15 @@ class FormerMemberTest {
         }
     }
 
-    private record Far() implements EntityRef<Writer>, Addressee {
+    private record Far() implements EntityRef<Writer>, OutboxTarget {
         @Override
-        public EntityName name() {
+        public EntityName entityName() {
             return new EntityName("Writer", id());
         }
 
         @Override
-        public Encoded encoded(Object request) {
-            return new Encoded("Write", Cbor.NONE);
+        public EncodedValue encodeRequest(Object request) {
+            return new EncodedValue("Write", Cbor.EMPTY);
         }
 
         @Override
@@ -96,7 +96,7 @@ class FormerMemberTest {
     }
 
     @Test
-    void an_entity_whose_message_was_answered_goes_on() {
+    void an_entity_without_pending_messages_works_when_a_member_lacks_outbox_support() {
         Release<Writer> release =
                 new Release<>(kit, new EntityType<>(Writer.class, Writer::new, EntitySettings.defaults()));
         release.ask("w", new Writer.Write());

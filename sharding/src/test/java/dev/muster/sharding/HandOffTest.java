@@ -89,7 +89,7 @@ class HandOffTest {
     }
 
     @Test
-    void nothing_is_lost_doubled_or_reordered_when_a_node_joins_and_leaves_again() throws InterruptedException {
+    void nothing_is_lost_duplicated_or_reordered_when_a_node_joins_and_leaves_again() throws InterruptedException {
         Site first = join(null);
         Site second = join(first);
         List<Sender> senders = IntStream.range(0, SENDERS)
@@ -114,7 +114,7 @@ class HandOffTest {
     /** Pekko's region, which knows where shards are, ends long before the node does. */
     @Test
     @Tag("slow")
-    void who_asks_on_a_node_that_leaves_is_answered_until_it_is_gone() {
+    void asks_from_a_leaving_node_are_answered_until_it_has_left() {
         Site first = join(null);
         Site second = join(first);
         CompletableFuture<List<Long>> answers = new CompletableFuture<>();

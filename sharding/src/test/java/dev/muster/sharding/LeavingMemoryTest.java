@@ -98,7 +98,7 @@ class LeavingMemoryTest {
     }
 
     @Test
-    void one_that_is_told_things_stays_while_an_idle_one_leaves() {
+    void an_entity_that_receives_tells_stays_active_while_an_idle_one_is_passivated() {
         EntityRef<Sloth> busy = sharding.entity(Sloth.class, "busy");
         long pauses = 0;
         long beginNanos = System.nanoTime();
@@ -120,7 +120,7 @@ class LeavingMemoryTest {
     }
 
     @Test
-    void hundreds_of_shards_with_entities_end_with_their_actor_system() {
+    void entities_in_hundreds_of_shards_stop_with_their_actor_system() {
         IntStream.range(0, ENTITIES)
                 .mapToObj(number -> sharding.entity(Sloth.class, "crowd-" + number))
                 .map(sloth -> sloth.ask(new Sloth.Poke(), Duration.ofMinutes(1)).toCompletableFuture())
@@ -134,7 +134,7 @@ class LeavingMemoryTest {
     }
 
     @Test
-    void one_that_blocks_is_not_sent_more_than_its_node_can_bear() {
+    void the_queue_of_a_blocked_entity_is_bounded() {
         EntityRef<Sloth> stubborn = sharding.entity(Sloth.class, "stubborn");
         stubborn.await(new Sloth.Poke());
         stubborn.tell(new Sloth.Hang());
@@ -154,7 +154,7 @@ class LeavingMemoryTest {
     }
 
     @Test
-    void one_that_blocks_when_its_node_leaves_is_named() {
+    void an_entity_that_blocks_while_its_node_leaves_is_named_in_the_log() {
         sharding.entity(Sloth.class, "quick").await(new Sloth.Poke());
         EntityRef<Sloth> stubborn = sharding.entity(Sloth.class, "stubborn");
         stubborn.await(new Sloth.Poke());

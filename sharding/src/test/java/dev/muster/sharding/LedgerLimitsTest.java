@@ -71,7 +71,7 @@ class LedgerLimitsTest {
                 self -> self.persist().remind("new", Duration.ZERO, new Note("fired"));
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> kit.ask(run(self -> add.apply(self).thenDone())))
-                .withMessageContaining("may have 1000 reminders");
+                .withMessageContaining("may have at most 1000 reminders");
 
         kit.ask(run(self -> add.apply(self).cancelReminder("later-0").thenDone()));
         kit.advance(Duration.ZERO);
@@ -80,14 +80,14 @@ class LedgerLimitsTest {
     }
 
     @Test
-    void a_key_with_half_a_surrogate_pair_is_refused() {
+    void a_key_with_an_unpaired_surrogate_is_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> kit.askOnce(HALF_PAIR, new Note("")))
                 .withMessageContaining("the key of a request must be Unicode");
     }
 
     @Test
-    void a_reminder_name_with_half_a_surrogate_pair_is_refused() {
+    void a_reminder_name_with_an_unpaired_surrogate_is_rejected() {
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> kit.ask(run(self -> self.persist()
                         .remind(HALF_PAIR, Duration.ZERO, new Note(""))
@@ -105,7 +105,7 @@ class LedgerLimitsTest {
     }
 
     @Test
-    void the_kit_refuses_a_caller_when_the_outbox_is_full_and_stays_usable() {
+    void the_kit_rejects_a_request_when_the_outbox_is_full_and_stays_usable() {
         kit.ask(run(self ->
                 self.send("other", Collections.nCopies(10_000, new Note(""))).thenDone()));
 
@@ -113,7 +113,7 @@ class LedgerLimitsTest {
                 .isThrownBy(() -> kit.ask(run(self -> self.note("lost")
                         .thenSend(self.other("other"), new Note(""))
                         .thenDone())))
-                .withMessageContaining("10000 messages to others");
+                .withMessageContaining("its outbox has 10000 unanswered messages");
 
         kit.ask(new Note("stored"));
         assertThat(kit.state()).isEqualTo(List.of("stored"));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.membership.NodeLease;
-import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.release.Releases;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.release.ReleaseManager;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ class LostLeaseTest {
     }
 
     @Test
-    void an_entity_in_memory_refuses_requests_and_its_timers_wait() {
+    void without_a_lease_an_active_entity_rejects_requests_and_its_timers_wait() {
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "g");
         gadget.await(new Gadget.Arm(Duration.ofMillis(10)));
 
@@ -61,12 +61,13 @@ class LostLeaseTest {
 
         assertThatExceptionOfType(NotOwner.class)
                 .isThrownBy(() -> gadget.await(new Gadget.Ticks()))
-                .withMessage("Gadget [g] is not served here: too few members hear this node; nothing was done");
+                .withMessage("Gadget [g] is not served here: this node has no lease, because too few members can "
+                        + "reach it; nothing was done");
         assertThat(sharding.counters().deliveries().fenced()).isPositive();
     }
 
     @Test
-    void an_entity_that_keeps_events_refuses_requests_and_does_not_even_start() {
+    void without_a_lease_an_event_sourced_entity_rejects_requests_and_does_not_start() {
         EntityRef<Counter> known = sharding.entity(Counter.class, "known");
         known.await(new Counter.Add(1));
 
@@ -77,7 +78,8 @@ class LostLeaseTest {
             assertThatExceptionOfType(NotOwner.class)
                     .as("also again and again, as it has not failed itself")
                     .isThrownBy(() -> sharding.entity(Counter.class, "new").await(new Counter.Add(1)))
-                    .withMessage("Counter [new] is not served here: too few members hear this node; nothing was done");
+                    .withMessage("Counter [new] is not served here: this node has no lease, because too few "
+                            + "members can reach it; nothing was done");
         }
     }
 
@@ -85,15 +87,18 @@ class LostLeaseTest {
     @Test
     void the_release_contract_is_settled_only_with_a_lease() {
         ExtendedActorSystem system = (ExtendedActorSystem) kit.system().classicSystem();
-        new Releases(system, "former").agree().toCompletableFuture().join();
-        Protocols.of(system).add(TestProtocols.of(EntityType.of(NewType.class, NewType::new)));
-        Releases next = new Releases(system, "next");
-        next.agree().toCompletableFuture().join();
-        Callable<Boolean> isSettled =
-                () -> next.read().toCompletableFuture().join().absent().isEmpty();
+        new ReleaseManager(system, "former")
+                .joinContract()
+                .toCompletableFuture()
+                .join();
+        ProtocolRegistry.of(system).register(TestProtocols.of(EntityType.of(NewType.class, NewType::new)));
+        ReleaseManager next = new ReleaseManager(system, "next");
+        next.joinContract().toCompletableFuture().join();
+        Callable<Boolean> isSettled = () ->
+                next.readContract().toCompletableFuture().join().absentTypes().isEmpty();
         InternalActorRef renewing = loseLease();
 
-        next.follow(system, false);
+        next.startWatchingMembers(system, false);
 
         Awaitility.await()
                 .during(Duration.ofMillis(1500))

@@ -2,8 +2,8 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.Rollout;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.codec.RolloutGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NotYetStorableTest {
     private ActorTestKit kit;
     private Sharding sharding;
-    private Rollout rollout;
+    private RolloutGuard rollout;
     private EntityRef<Diary> diary;
 
     /** As the former release knew it. */
@@ -108,12 +108,12 @@ class NotYetStorableTest {
                 List.of(new EntityType<>(Diary.class, Diary::new, TestNode.PATIENT)),
                 ShardingSettings.defaults().withShards(1));
         diary = sharding.entity(Diary.class, "d");
-        rollout = Protocols.of(kit.system()).rollout("Diary");
-        rollout.set(
+        rollout = ProtocolRegistry.of(kit.system()).rollout("Diary");
+        rollout.update(
                 ProtocolTable.of(List.of(
                                 new EntityType<>(FormerDiary.class, FormerDiary::new, EntitySettings.defaults())))
-                        .ofType("Diary")
-                        .forms(),
+                        .protocolOf("Diary")
+                        .schema(),
                 true);
     }
 
@@ -123,7 +123,7 @@ class NotYetStorableTest {
     }
 
     @Test
-    void the_request_is_repeated_until_it_can_be_stored_and_leaves_no_trace_before() {
+    void a_request_is_retried_without_side_effects_until_its_result_can_be_stored() {
         CompletableFuture<Integer> drawn = diary.ask(new Diary.Draw("ask")).toCompletableFuture();
 
         assertThat(diary.await(new Diary.Write("dear diary")))
@@ -133,7 +133,7 @@ class NotYetStorableTest {
         assertThat(Diary.HAPPENED).containsExactly("written");
         assertThat(drawn).isNotDone();
 
-        rollout.set(null, false);
+        rollout.update(null, false);
 
         assertThat(drawn).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(2);
         patiently().until(() -> Diary.HAPPENED.size() == 3);
@@ -142,14 +142,14 @@ class NotYetStorableTest {
     }
 
     @Test
-    void who_waits_for_what_cannot_be_stored_yet_goes_on_waiting() {
+    void a_deferred_request_keeps_waiting_while_the_write_that_replies_to_it_is_postponed() {
         CompletableFuture<String> spectator =
                 diary.ask(new Diary.AwaitDrawing()).toCompletableFuture();
         CompletableFuture<Integer> drawn = diary.ask(new Diary.Draw("ask")).toCompletableFuture();
         diary.await(new Diary.Write("dear diary"));
         assertThat(spectator).isNotDone();
 
-        rollout.set(null, false);
+        rollout.update(null, false);
         assertThat(drawn).succeedsWithin(1, TimeUnit.MINUTES);
         patiently().until(() -> isThereFor(new Diary.Draw("another"), spectator));
 
@@ -157,7 +157,7 @@ class NotYetStorableTest {
     }
 
     @Test
-    void when_the_time_is_up_the_failure_says_what_could_not_be_stored() {
+    void the_failure_after_the_timeout_names_the_type_that_could_not_be_stored() {
         diary.await(new Diary.Write("dear diary"));
 
         assertThat(diary.ask(new Diary.Draw("ask"), Duration.ofMillis(300)))
@@ -168,18 +168,18 @@ class NotYetStorableTest {
                 .withMessageStartingWith(
                         "Diary [d] cannot do this yet: members of another release serve, too, and cannot read")
                 .withMessageContaining("Drawn")
-                .withMessageContaining("; nothing was done. It was asked ");
+                .withMessageContaining("; nothing was done. The request was sent  ");
     }
 
     @Test
-    void what_was_told_or_comes_from_the_entity_itself_is_repeated_too() {
+    void tells_and_requests_from_the_entity_itself_are_retried_too() {
         diary.tell(new Diary.Draw("tell"));
         diary.await(new Diary.DrawLater());
         assertThat(diary.await(new Diary.Write("dear diary")))
                 .as("the only event")
                 .isEqualTo(1);
 
-        rollout.set(null, false);
+        rollout.update(null, false);
 
         patiently().until(() -> Diary.HAPPENED.size() == 7);
         assertThat(Diary.HAPPENED)

@@ -56,7 +56,7 @@ class OnceTest {
     }
 
     @Test
-    void a_request_that_comes_again_gets_the_answer_that_it_had() {
+    void a_repeated_request_gets_the_stored_reply() {
         purse("a").await(new Purse.Deposit(100));
         assertThat(purse("a").once("order-1").await(new Purse.Withdraw(30))).isEqualTo(70);
         purse("a").await(new Purse.Deposit(5));
@@ -68,7 +68,7 @@ class OnceTest {
     }
 
     @Test
-    void a_refusal_stays_a_refusal() {
+    void a_repeated_request_gets_the_stored_rejection() {
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("b").once("order-1").await(new Purse.Withdraw(30)))
                 .withMessage("only 0 left");
@@ -81,7 +81,7 @@ class OnceTest {
     }
 
     @Test
-    void answers_outlive_memory_with_and_without_a_snapshot() {
+    void stored_replies_survive_passivation_with_and_without_a_snapshot() {
         assertThat(purse("c").once("first").await(new Purse.Deposit(1))).isEqualTo(1);
         Awaitility.await().atMost(LONG).until(() -> Purse.GONE.remove("c"));
         assertThat(purse("c").once("first").await(new Purse.Deposit(1))).isEqualTo(1);
@@ -96,7 +96,7 @@ class OnceTest {
     }
 
     @Test
-    void whoever_does_not_know_whether_it_has_run_asks_again() {
+    void a_retry_after_a_timeout_does_not_run_the_request_twice() {
         purse("d").await(new Purse.Deposit(100));
         FencingJournal.GATE.set(new CompletableFuture<>());
         assertThat(purse("d").once("order-1").ask(new Purse.Withdraw(30), Duration.ofMillis(300)))
@@ -111,7 +111,7 @@ class OnceTest {
     }
 
     @Test
-    void it_is_sent_again_until_it_can_be_stored() {
+    void a_request_is_resent_until_its_write_succeeds() {
         purse("e").await(new Purse.Deposit(100));
         FencingJournal.REFUSING.set(true);
         CompletableFuture<Long> left =
@@ -124,7 +124,7 @@ class OnceTest {
     }
 
     @Test
-    void an_answer_that_cannot_be_made_leaves_nothing_behind() {
+    void nothing_is_stored_if_the_reply_cannot_be_computed() {
         purse("f").await(new Purse.Deposit(100));
 
         assertThatExceptionOfType(EntityFailed.class)
@@ -134,12 +134,12 @@ class OnceTest {
     }
 
     @Test
-    void a_key_belongs_to_one_request_and_is_not_from_tomorrow() {
+    void a_key_of_another_request_type_or_with_a_future_timestamp_is_rejected() {
         purse("g").once("order-1").await(new Purse.Deposit(1));
 
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("g").once("order-1").await(new Purse.Withdraw(1)))
-                .withMessage("Purse [g] has answered another request with the key [order-1]: Deposit");
+                .withMessage("Purse [g] has already used the idempotency key [order-1] for another request: Deposit");
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("g")
                         .once("order-2", Instant.now().plus(Duration.ofDays(1)))
@@ -148,7 +148,7 @@ class OnceTest {
     }
 
     @Test
-    void a_durable_entity_remembers_too_and_one_that_stores_nothing_says_so() {
+    void once_works_for_a_durable_entity_and_fails_for_one_that_stores_nothing() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "s");
         assertThat(shelf.once("k").await(new Shelf.Put(new Shelf.Book("one")))).isEqualTo(1);
         assertThat(shelf.await(new Shelf.Put(new Shelf.Book("two")))).isEqualTo(2);
@@ -188,7 +188,7 @@ class OnceTest {
     }
 
     @Test
-    void a_kit_that_starts_from_other_events_remembers_no_answers() {
+    void restarting_the_kit_from_events_discards_the_stored_replies() {
         EntityKit<Purse> kit = EntityKit.of(Purse::new, "k");
         kit.askOnce("order-1", new Purse.Deposit(30));
 
@@ -198,7 +198,7 @@ class OnceTest {
     }
 
     @Test
-    void what_a_timer_stores_is_no_answer_to_a_request_that_waits() {
+    void a_write_by_a_timer_stores_no_reply_for_a_deferred_request() {
         EntityKit<Miser> kit = EntityKit.of(Miser::new, "m");
         assertThat(kit.askOnce("k", new Miser.Wait()).isAnswered()).isFalse();
 
@@ -209,7 +209,7 @@ class OnceTest {
     }
 
     @Test
-    void the_kit_does_the_same() {
+    void the_kit_deduplicates_requests_by_key_like_a_node() {
         EntityKit<Purse> kit = EntityKit.of(Purse::new, "k");
         kit.ask(new Purse.Deposit(100));
         assertThat(kit.askOnce("order-1", new Purse.Withdraw(30)).events()).hasSize(1);

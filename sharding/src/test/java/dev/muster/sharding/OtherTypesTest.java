@@ -85,7 +85,7 @@ class OtherTypesTest {
 
     @Test
     @Tag("slow")
-    void a_type_that_the_oldest_member_lacks_is_served_by_those_that_have_it_whoever_comes_and_goes() {
+    void a_type_that_the_oldest_member_lacks_stays_available_while_members_join_and_leave() {
         Site oldest = join(DOOR);
         Site first = join(DOOR, CART);
         first.pushAllCarts();
@@ -113,7 +113,7 @@ class OtherTypesTest {
     }
 
     @Test
-    void a_type_whose_last_member_has_left_waits_in_silence_until_another_one_comes() {
+    void a_type_whose_last_host_has_left_logs_no_errors_and_resumes_when_another_joins() {
         Site last = join(DOOR, KEPT_CART);
         last.pushAllCarts();
         Site other = join(DOOR);
@@ -151,7 +151,7 @@ class OtherTypesTest {
                         "pekko.cluster.sharding.rebalance-interval",
                         "500ms",
                         "pekko.cluster.roles",
-                        List.copyOf(TypeRoles.of(List.of(types)))));
+                        List.copyOf(TypeRoles.toRoles(List.of(types)))));
         Site site = new Site(
                 kit,
                 Sharding.start(

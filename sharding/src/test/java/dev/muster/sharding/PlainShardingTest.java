@@ -60,7 +60,7 @@ class PlainShardingTest {
     }
 
     @Test
-    void the_entities_of_a_node_that_dies_live_on_another_within_seconds() {
+    void the_entities_of_a_crashed_node_fail_over_within_seconds() {
         for (int node = 0; node < 3; node++) {
             start();
         }

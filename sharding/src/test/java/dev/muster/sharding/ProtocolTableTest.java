@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ProtocolTableTest {
 
     @Test
-    void the_counter_is_described_in_words() {
+    void the_entries_describe_the_counter_protocol() {
         ProtocolTable table = ProtocolTable.of(List.of(EntityType.of(Counter.class, Counter::new)));
 
         assertThat(table.entries())
@@ -37,7 +37,7 @@ class ProtocolTableTest {
     }
 
     @Test
-    void the_hash_changes_with_a_component_deep_inside() {
+    void the_hash_changes_with_a_deeply_nested_component() {
         assertThat(ProtocolTable.of(List.of(EntityType.of(Deep.class, Deep::new)))
                         .hash())
                 .isNotEqualTo(ProtocolTable.of(List.of(EntityType.of(Deeper.class, Deeper::new)))
@@ -87,7 +87,7 @@ class ProtocolTableTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ProtocolTable.of(
                         List.of(EntityType.of(Deep.class, Deep::new), EntityType.of(Deeper.class, Deeper::new))))
-                .withMessage("two entity types have the name Deep; give one of them another with @Wire");
+                .withMessage("two entity types have the name Deep; rename one of them with @Wire");
     }
 
     public static final class Forgetful extends Entity<Forgetful> {

@@ -2,25 +2,25 @@ package dev.muster.sharding;
 
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.References;
+import dev.muster.sharding.behavior.EntityEnvironment;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.MessageLimit;
-import dev.muster.sharding.codec.Rollout;
-import dev.muster.sharding.delivery.AgendaActor;
-import dev.muster.sharding.delivery.LedgerEntry.Incoming;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.Retention;
-import dev.muster.sharding.entity.Abilities;
-import dev.muster.sharding.entity.Courier;
-import dev.muster.sharding.entity.Hosting;
+import dev.muster.sharding.codec.RolloutGuard;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.ReplyRetention;
+import dev.muster.sharding.delivery.WakeupScheduleActor;
+import dev.muster.sharding.entity.ClusterFeatures;
+import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.entity.LocalEntities;
+import dev.muster.sharding.entity.OutboxSender;
 import dev.muster.sharding.entity.ShardHost;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.storage.JournalActor;
-import dev.muster.sharding.storage.Rebuilds;
+import dev.muster.sharding.storage.RebuildLimiter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The entities of one release of an application, on a store that other releases use, too. It hosts one shard, and needs no cluster. */
 final class Release<E extends Entity<E>> {
-    final Rollout rollout = new Rollout();
-    final Rebuilds rebuilds = new Rebuilds();
+    final RolloutGuard rollout = new RolloutGuard();
+    final RebuildLimiter rebuildLimiter = new RebuildLimiter();
 
     private final EntityType<E> type;
-    private final Hosting hosting;
+    private final EntityTypeContext typeContext;
     private final LocalEntities entities;
     private final ActorRef owner;
     private ShardHost host;
@@ -50,56 +50,56 @@ final class Release<E extends Entity<E>> {
     /** Whether all members know stored messages. */
     volatile boolean includesMessages = true;
 
-    private final Abilities abilities = new Abilities() {
+    private final ClusterFeatures features = new ClusterFeatures() {
         @Override
-        public boolean includeAnswers() {
+        public boolean supportsStoredReplies() {
             return true;
         }
 
         @Override
-        public boolean includeMessages() {
+        public boolean supportsOutboxAndReminders() {
             return includesMessages;
         }
     };
 
     /** Whatever is sent to others is answered at once. */
-    private static final Courier NOWHERE = new Courier() {
+    private static final OutboxSender NOWHERE = new OutboxSender() {
         @Override
         public boolean isHosted(String typeName) {
             return true;
         }
 
         @Override
-        public Cbor encodeReply(Outgoing message, Object reply) {
+        public Cbor encodeReply(OutgoingMessage message, Object reply) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public Object decodeReply(Outgoing message, Cbor reply) {
+        public Object decodeReply(OutgoingMessage message, Cbor reply) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public CompletionStage<@Nullable Object> send(Outgoing message, SendKey key) {
+        public CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key) {
             return CompletableFuture.completedFuture(null);
         }
 
         @Override
-        public CompletionStage<Boolean> isSettled(Incoming message) {
+        public CompletionStage<Boolean> queryIsSettled(HandledMessage message) {
             throw new AssertionError("there are no others for " + message);
         }
 
         @Override
-        public Object read(Outgoing message) {
+        public Object decodeMessage(OutgoingMessage message) {
             throw new AssertionError("there are no others for " + message);
         }
     };
 
     Release(ActorTestKit kit, EntityType<E> type) {
         this.type = type;
-        References none = new References() {
+        EntityEnvironment none = new EntityEnvironment() {
             @Override
-            public <T extends Entity<T>> EntityRef<T> to(Class<T> other, String id, EntityBehavior sender) {
+            public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> other, String id, EntityBehavior sender) {
                 throw new IllegalArgumentException("there are no others");
             }
 
@@ -109,22 +109,23 @@ final class Release<E extends Entity<E>> {
             }
 
             @Override
-            public Object worker() {
+            public Object currentThread() {
                 return Thread.currentThread();
             }
         };
-        this.hosting = new Hosting(
+        this.typeContext = new EntityTypeContext(
                 TestProtocols.of(type),
                 type::newBehavior,
                 type.settings(),
                 new MessageLimit(1 << 20, "of this test"),
                 none,
                 rollout,
-                abilities,
+                features,
                 NOWHERE,
-                Retention.DEFAULT,
-                rebuilds);
-        this.entities = new LocalEntities(kit.system().classicSystem(), hosting, NodeLease.of(kit.system()), "here");
+                ReplyRetention.DEFAULT,
+                rebuildLimiter);
+        this.entities =
+                new LocalEntities(kit.system().classicSystem(), typeContext, NodeLease.of(kit.system()), "here");
         this.owner = ((ExtendedActorSystem) kit.system().classicSystem())
                 .systemActorOf(Props.create(Owner.class, Owner::new), "release-" + UUID.randomUUID());
         this.host = new ShardHost(entities, 1, owner);
@@ -151,21 +152,21 @@ final class Release<E extends Entity<E>> {
 
     <R> CompletableFuture<R> send(String id, Request<E, R> request) {
         CompletableFuture<R> answer = new CompletableFuture<>();
-        host.deliver(new Delivery(type.name(), id, hosting.payload(request), new Asker<>(answer)));
+        host.deliver(new RequestDelivery(type.name(), id, typeContext.toLocalPayload(request), new Asker<>(answer)));
         return answer;
     }
 
     /** Has the entities leave memory, so that another release may have them. */
     void leave() {
         ShardHost left = host;
-        left.leave();
+        left.passivateAll();
         Awaitility.await().until(() -> left.activations().isEmpty());
         host = new ShardHost(entities, 1, owner);
     }
 
     private record Asker<R>(CompletableFuture<R> answer) implements ReplyTo {
         @Override
-        public long number() {
+        public long correlationId() {
             return 1;
         }
 
@@ -175,10 +176,10 @@ final class Release<E extends Entity<E>> {
         }
 
         @Override
-        public void isSentTo(dev.muster.membership.NodeId node) {}
+        public void markSentTo(dev.muster.membership.NodeId node) {}
 
         @Override
-        public boolean isGivenUp() {
+        public boolean isFinished() {
             return false;
         }
 
@@ -189,22 +190,22 @@ final class Release<E extends Entity<E>> {
         }
 
         @Override
-        public void answer(dev.muster.sharding.request.Answer given) {
+        public void replyEncoded(dev.muster.sharding.request.EncodedReply given) {
             throw new AssertionError("no request here has a key");
         }
 
         @Override
-        public void fail(Verdict verdict, String text) {
+        public void fail(ReplyStatus status, String text) {
             answer.completeExceptionally(new IllegalStateException(text));
         }
 
         @Override
-        public void notYet(Delivery request, String text) {
-            fail(Verdict.NOT_YET, text);
+        public void requestRetry(RequestDelivery request, String text) {
+            fail(ReplyStatus.NOT_YET, text);
         }
 
         @Override
-        public boolean isTold() {
+        public boolean isOneWay() {
             return false;
         }
     }
@@ -219,7 +220,9 @@ final class Release<E extends Entity<E>> {
         @Override
         public Receive createReceive() {
             return receiveBuilder()
-                    .match(AgendaActor.Enter.class, enter -> enter.then().accept(null))
+                    .match(
+                            WakeupScheduleActor.Register.class,
+                            register -> register.callback().accept(null))
                     .match(JournalActor.Open.class, open -> getContext().actorOf(JournalActor.props(open)))
                     .matchAny(other -> {})
                     .build();

@@ -69,14 +69,14 @@ class RemoteBacklogTest {
     }
 
     @Test
-    void a_request_that_runs_out_of_time_reports_that_nothing_was_done() {
+    void a_queued_request_that_times_out_reports_that_it_had_no_effect() {
         EntityRef<Programmable> entity = caller.entity("stuck");
         Run pay = run(self -> self.send("bank", List.of(run(bank -> bank.replyLater(new Waiting<>()))))
                 .thenDone());
         assertThat(entity.ask(pay, PATIENCE)).succeedsWithin(PATIENCE);
 
         assertThatExceptionOfType(NotOwner.class)
-                .isThrownBy(() -> EntityException.unwrapped(entity.ask(new Erase(), Duration.ofSeconds(2))))
-                .withMessageContainingAll("1 messages to others", "nothing was done");
+                .isThrownBy(() -> EntityException.joinAndUnwrap(entity.ask(new Erase(), Duration.ofSeconds(2))))
+                .withMessageContainingAll("its outbox has 1 unanswered messages", "nothing was done");
     }
 }

@@ -78,7 +78,7 @@ class ShardingTest {
     }
 
     @Test
-    void an_entity_comes_back_from_events_and_snapshot_after_passivation() {
+    void an_entity_recovers_from_its_snapshot_and_events_after_passivation() {
         EntityRef<EntityKitTest.Picky> picky = sharding.entity(EntityKitTest.Picky.class, "idle");
         for (int i = 1; i <= 5; i++) {
             picky.await(new EntityKitTest.Picky.Put(i));
@@ -90,7 +90,7 @@ class ShardingTest {
     }
 
     @Test
-    void old_events_are_deleted_a_tenth_of_those_kept_at_once() {
+    void old_events_are_deleted_in_batches_of_a_tenth_of_the_retained_count() {
         TestProbe<DeleteMessagesTo> deletions = kit.createTestProbe(DeleteMessagesTo.class);
         kit.system()
                 .classicSystem()
@@ -117,7 +117,7 @@ class ShardingTest {
     }
 
     @Test
-    void a_rejection_reaches_the_caller_as_its_type() {
+    void a_rejection_reaches_the_caller_as_request_rejected() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "rejecting");
 
         assertThatExceptionOfType(RequestRejected.class)
@@ -126,7 +126,7 @@ class ShardingTest {
     }
 
     @Test
-    void a_failing_handler_answers_its_caller_and_does_not_loop() {
+    void a_failing_handler_fails_its_caller_and_is_not_retried() {
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "failing");
         long before = sharding.counters().failures();
 
@@ -139,7 +139,7 @@ class ShardingTest {
     }
 
     @Test
-    void what_a_handler_throws_is_logged_once_with_its_stack_and_begins_no_line() {
+    void a_handler_failure_is_logged_once_with_its_stack_trace_and_escaped_line_breaks() {
         Logger logger = (Logger) LoggerFactory.getLogger("dev.muster.sharding");
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
@@ -152,7 +152,7 @@ class ShardingTest {
 
         assertThat(lines.list).singleElement().satisfies(line -> {
             assertThat(line.getFormattedMessage())
-                    .isEqualTo("Gadget [loud\\nERROR] failed and starts again from its stored state");
+                    .isEqualTo("Gadget [loud\\nERROR] failed and restarts from its stored state");
             assertThat(line.getThrowableProxy().getMessage()).isEqualTo("java.lang.IllegalStateException: too\\nhot");
             assertThat(line.getThrowableProxy().getStackTraceElementProxyArray())
                     .anyMatch(
@@ -161,7 +161,7 @@ class ShardingTest {
     }
 
     @Test
-    void a_fenced_write_fails_its_caller_at_once_and_the_entity_comes_back() {
+    void a_fenced_write_fails_its_caller_immediately_and_the_entity_recovers() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "fenced");
         counter.await(new Counter.Add(1));
         FencingJournal.FENCED.set(true);
@@ -177,7 +177,7 @@ class ShardingTest {
     }
 
     @Test
-    void what_it_is_told_while_it_writes_is_not_lost() {
+    void tells_that_arrive_during_a_write_are_not_lost() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "told while it writes");
         counter.await(new Counter.Get());
         CompletableFuture<Void> gate = new CompletableFuture<>();
@@ -195,7 +195,7 @@ class ShardingTest {
     }
 
     @Test
-    void requests_that_wait_behind_a_failed_write_are_told_at_once_that_nothing_was_done() {
+    void requests_queued_behind_a_failed_write_fail_immediately_without_effect() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "behind");
         counter.await(new Counter.Get());
         CompletableFuture<Void> gate = new CompletableFuture<>();
@@ -227,7 +227,7 @@ class ShardingTest {
     }
 
     @Test
-    void requests_beyond_the_bound_are_refused_while_a_write_is_held_back() {
+    void requests_beyond_the_queue_limit_are_rejected_during_a_slow_write() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "besieged");
         counter.await(new Counter.Get());
         long before = sharding.counters().overloads();
@@ -259,14 +259,14 @@ class ShardingTest {
     }
 
     @Test
-    void a_refused_write_fails_its_caller_and_changes_nothing() {
+    void a_rejected_write_fails_its_caller_and_changes_nothing() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "refused");
         counter.await(new Counter.Add(1));
         FencingJournal.REFUSING.set(true);
 
         assertThatExceptionOfType(WriteFailed.class)
                 .isThrownBy(() -> counter.await(new Counter.Add(1)))
-                .withMessageContaining("Counter [refused]: the journal refused the write");
+                .withMessageContaining("Counter [refused]: the journal rejected the write");
         FencingJournal.REFUSING.set(false);
 
         assertThat(counter.await(new Counter.Get())).isEqualTo(1L);
@@ -301,7 +301,7 @@ class ShardingTest {
     }
 
     @Test
-    void timers_and_pipes_come_home() {
+    void timer_requests_and_pipe_results_reach_the_entity() {
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "busy");
 
         gadget.await(new Gadget.Arm(Duration.ofMillis(10)));
@@ -315,7 +315,7 @@ class ShardingTest {
     }
 
     @Test
-    void a_tell_is_carried_out() {
+    void a_tell_is_handled() {
         EntityRef<Counter> counter = sharding.entity(Counter.class, "told");
 
         counter.tell(new Counter.Add(9));
@@ -324,7 +324,7 @@ class ShardingTest {
     }
 
     @Test
-    void messages_that_are_too_large_fail_with_their_type() {
+    void oversized_messages_fail_as_unserializable() {
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "large");
 
         assertThatExceptionOfType(UnserializableMessage.class)
@@ -338,7 +338,7 @@ class ShardingTest {
     }
 
     @Test
-    void a_timeout_says_which_entity_shard_and_owner() {
+    void a_timeout_names_the_entity_its_shard_and_the_owner() {
         EntityRef<Sleeper> sleeper = sharding.entity(Sleeper.class, "s");
         sleeper.await(new Sleeper.Nap(0));
 
@@ -362,7 +362,7 @@ class ShardingTest {
     }
 
     @Test
-    void the_hot_entity_and_its_shard_can_be_seen() {
+    void a_hot_entity_and_its_shard_are_reported() {
         EntityRef<Counter> hot = sharding.entity(Counter.class, "hot");
         for (int turn = 0; turn < 3_000; turn++) {
             hot.tell(new Counter.Get());
@@ -387,14 +387,14 @@ class ShardingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\ud800"})
-    void an_unusable_id_is_refused(String id) {
+    void an_invalid_id_is_rejected(String id) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> sharding.entity(Counter.class, id))
                 .withMessageStartingWith("an entity id must");
     }
 
     @Test
-    void a_long_or_missing_id_is_refused() {
+    void a_long_or_missing_id_is_rejected() {
         assertThatIllegalArgumentException().isThrownBy(() -> sharding.entity(Counter.class, "ä".repeat(513)));
         assertThatIllegalArgumentException().isThrownBy(() -> sharding.entity(Counter.class, null));
         assertThat(sharding.entity(Counter.class, "ä".repeat(512)).await(new Counter.Get()))
@@ -402,10 +402,10 @@ class ShardingTest {
     }
 
     @Test
-    void a_type_that_was_not_given_at_the_start_is_refused() {
+    void an_unregistered_type_is_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> sharding.entity(EntityKitTest.Hasty.class, "p"))
-                .withMessage("Hasty is not an entity type of this node; add it at the start");
+                .withMessage("Hasty is not an entity type of this node; register it before the node starts");
     }
 
     /** The total, or nothing while the entity is being replaced. */

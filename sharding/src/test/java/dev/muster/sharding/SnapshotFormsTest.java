@@ -44,7 +44,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void a_state_that_gains_a_component_is_made_of_all_events() {
+    void a_state_that_gains_a_component_is_rebuilt_from_all_events() {
         fill("more", EVERY_TEN, 25, 20);
 
         Release<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
@@ -53,7 +53,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void what_apply_makes_of_events_since_another_version_of_it_counts() {
+    void a_new_apply_version_rebuilds_the_state_from_all_events() {
         fill("logic", EVERY_TEN, 25, 20);
 
         Release<Cents> second = release(Cents.class, Cents::new, EVERY_TEN);
@@ -62,7 +62,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void a_snapshot_of_the_present_form_takes_the_place_of_the_events() {
+    void a_snapshot_with_the_current_schema_is_used_instead_of_the_events() {
         fill("cached", EVERY_TEN, 20, 20);
 
         assertThat(release(Forger.class, Forger::new, EVERY_TEN).ask("cached", new Forger.Get()))
@@ -71,7 +71,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void a_snapshot_without_a_mark_is_used_as_long_as_its_components_are_those_of_the_state() {
+    void a_snapshot_without_a_marker_is_used_if_its_components_match_the_state() {
         fill("plain", EVERY_TEN, 20, 20);
         TestSnapshots.unmark("Purse|plain");
 
@@ -84,12 +84,12 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void two_releases_that_serve_together_leave_each_other_their_snapshots_and_all_events() {
+    void two_concurrent_releases_keep_each_others_snapshots_and_all_events() {
         fill("both", EVERY_TEN, 20, 20);
         Release<Purse> first = release(Purse.class, Purse::new, FORGETFUL);
         Release<Counting> second = release(Counting.class, Counting::new, FORGETFUL);
-        first.rollout.set(null, true);
-        second.rollout.set(null, true);
+        first.rollout.update(null, true);
+        second.rollout.update(null, true);
 
         second.ask("both", new Counting.Add(10));
         awaitSnapshots("Purse#2|both", 30L);
@@ -105,7 +105,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void snapshots_of_a_former_form_go_when_there_is_one_of_the_present_form() {
+    void snapshots_with_an_old_schema_are_deleted_once_a_current_one_exists() {
         fill("moving", EVERY_TEN, 20, 20);
         Release<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
 
@@ -120,16 +120,16 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void snapshots_of_a_former_form_go_after_the_rollout_even_if_nothing_happens_any_more() {
+    void snapshots_with_an_old_schema_are_deleted_after_the_rollout_without_further_writes() {
         fill("quiet", EVERY_TEN, 20, 20);
         Release<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
-        second.rollout.set(null, true);
+        second.rollout.update(null, true);
         second.ask("quiet", new Counting.Get());
         awaitSnapshots("Purse#2|quiet", 20L);
         second.leave();
         assertThat(TestSnapshots.of("Purse|quiet")).containsExactly(20L);
 
-        second.rollout.set(null, false);
+        second.rollout.update(null, false);
         second.ask("quiet", new Counting.Get());
 
         awaitSnapshots("Purse#2|quiet");
@@ -137,15 +137,15 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void without_its_events_an_entity_of_another_form_does_not_start_and_says_what_to_do() {
+    void without_its_events_an_entity_with_a_changed_schema_fails_to_start_with_the_remedy() {
         fill("gone", FORGETFUL, 20, 20);
         Release<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
 
         assertThatThrownBy(() -> second.ask("gone", new Counting.Get()))
-                .hasMessage(
-                        "Purse [gone] could not start: events from number 1 on are deleted, and the snapshot that has"
-                                + " them is of another form of the state, or by another applyVersion; give the state the next"
-                                + " @Wire(version = ...), and say by upcastState(...) what the former one means");
+                .hasMessage("Purse [gone] could not start: events from number 1 on are deleted, and the "
+                        + "snapshot that contains them has another state schema or another "
+                        + "applyVersion; give the state the next @Wire(version = ...), and convert the "
+                        + "previous version with upcastState(...)");
 
         assertThat(release(Purse.class, Purse::new, EVERY_TEN).ask("gone", new Purse.Get()))
                 .as("nothing is lost")
@@ -161,7 +161,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void without_its_events_an_entity_goes_on_by_upcastState() {
+    void without_its_events_an_entity_recovers_through_upcastState() {
         fill("cured", FORGETFUL, 20, 20);
 
         assertThat(release(Cured.class, Cured::new, EVERY_TEN).ask("cured", new Cured.Get()))
@@ -169,7 +169,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void a_snapshot_whose_upcast_gives_null_is_made_of_the_events_or_not_at_all() {
+    void a_snapshot_that_upcasts_to_null_is_rebuilt_from_events_or_recovery_fails() {
         fill("null", EVERY_TEN, 25, 20);
         fill("null-gone", FORGETFUL, 20, 20);
 
@@ -181,7 +181,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void without_its_events_an_entity_whose_state_loses_a_component_goes_on() {
+    void without_its_events_an_entity_whose_state_loses_a_component_still_recovers() {
         Release<Counting> first = release(Counting.class, Counting::new, FORGETFUL);
         first.ask("less", new Counting.Add(20));
         awaitSnapshots("Purse|less", 20L);
@@ -194,7 +194,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void who_looked_for_a_snapshot_before_a_newer_one_replaced_events_looks_again() {
+    void recovery_reloads_the_snapshot_if_a_newer_one_has_replaced_events_meanwhile() {
         fill("early", FORGETFUL, 20, 20);
         TestSnapshots.LATE.add("Purse|early");
 
@@ -203,7 +203,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void events_that_no_snapshot_has_are_done_without() {
+    void recovery_proceeds_without_deleted_events_if_their_snapshot_is_lost() {
         Release<Purse> first = fill("damaged", FORGETFUL, 20, 20);
         first.ask("damaged", new Purse.Add(3));
         first.leave();
@@ -214,7 +214,7 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void entities_with_a_long_history_wait_for_each_other_and_leave_snapshots_on_the_way() {
+    void rebuilds_of_long_histories_are_queued_and_store_intermediate_snapshots() {
         List<String> ids = List.of("long-1", "long-2", "long-3");
         ids.forEach(id -> fill(id, EVERY_TEN, 25_005, 25_005));
         Release<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
@@ -234,11 +234,11 @@ class SnapshotFormsTest {
     }
 
     @Test
-    void an_entity_that_waits_to_be_made_of_a_long_history_does_not_hold_its_shard_up() {
+    void an_entity_that_is_queued_for_a_rebuild_does_not_block_its_shard() {
         fill("hurried", EVERY_TEN, 10_000, 10_000);
         Release<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
         Runnable other = () -> {};
-        second.rebuilds.begin(other);
+        second.rebuildLimiter.tryAcquire(other);
         CompletableFuture<Counting.Content> answer = second.send("hurried", new Counting.Get());
 
         second.leave();
@@ -246,8 +246,8 @@ class SnapshotFormsTest {
         assertThat(answer)
                 .failsWithin(1, TimeUnit.MINUTES)
                 .withThrowableThat()
-                .withMessageContaining("it moves to another node before its state was made of its events");
-        second.rebuilds.end(other);
+                .withMessageContaining("recovery was aborted because the entity is moving to another node");
+        second.rebuildLimiter.release(other);
         assertThat(second.ask("hurried", new Counting.Get())).isEqualTo(new Counting.Content(10_000, 10_000));
     }
 

@@ -13,7 +13,7 @@ class StoredMessagesKitTest {
     private final EntityKit<Payer> kit = EntityKit.of(Payer::new, "p");
 
     @Test
-    void the_test_answers_for_the_receiver_and_what_that_leads_to_is_stored_once() {
+    void the_test_replies_for_the_receiver_and_the_reply_handler_writes_once() {
         kit.ask(new Payer.Take("purse", 20));
         Sent sent = kit.sent().get(0);
         assertThat(sent.type()).isEqualTo(Purse.class);
@@ -28,7 +28,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void a_refusal_comes_back_as_a_request() {
+    void a_rejection_reaches_the_rejection_handler() {
         kit.ask(new Payer.Take("purse", 20));
 
         kit.sent().get(0).fail(new RequestRejected("only 7 left"));
@@ -37,7 +37,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void a_message_that_has_no_answer_is_sent_again_also_after_a_restart() {
+    void an_unanswered_message_is_resent_even_after_a_restart() {
         kit.ask(new Payer.Pay("purse", 20));
         kit.restart();
         assertThat(kit.sent()).hasSize(1);
@@ -50,7 +50,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void the_next_message_to_a_receiver_waits_for_the_answer_to_the_one_before() {
+    void the_next_message_to_a_receiver_waits_for_the_reply_to_the_previous_one() {
         kit.ask(new Payer.Pay("purse", 1));
         kit.ask(new Payer.Pay("purse", 2));
         kit.ask(new Payer.Pay("other", 3));
@@ -62,7 +62,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void a_reminder_comes_in_virtual_time_through_restarts_and_idleness() {
+    void a_reminder_fires_in_virtual_time_across_restarts_and_passivation() {
         kit.ask(new Payer.Remember("milk", Duration.ofDays(30)));
         kit.restart();
 
@@ -74,7 +74,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void a_reminder_that_was_due_while_everything_was_down_comes_once_afterwards() {
+    void a_reminder_that_became_due_during_downtime_fires_once_afterward() {
         kit.restartAt(Instant.parse("2026-01-01T05:00:00Z"));
         kit.ask(new Payer.RememberDaily("papers"));
         kit.restartAt(Instant.parse("2026-01-04T07:00:00Z"));
@@ -87,7 +87,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void a_reminder_whose_handler_throws_comes_again_after_half_a_minute_and_the_others_meanwhile() {
+    void a_failing_reminder_fires_again_after_30_seconds_without_delaying_the_others() {
         EntityKit<Alarm> alarm = EntityKit.of(Alarm::new, "a");
         alarm.ask(new Alarm.Set());
 
@@ -100,13 +100,13 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void what_cannot_be_done_is_refused_with_the_reason() {
+    void invalid_reminders_and_messages_fail_with_the_reason() {
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Go("every day")))
                 .withMessageContaining("[every day] must be a cron expression with minute, hour");
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Leave()))
-                .withMessageContaining("forget() erases what is still to be sent");
+                .withMessageContaining("forget() erases the outbox and all reminders");
         assertThatExceptionOfType(UnserializableMessage.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Mistake()))
                 .withMessageContaining("Hasty has no request");
@@ -116,7 +116,7 @@ class StoredMessagesKitTest {
     }
 
     @Test
-    void an_answer_counts_though_it_leads_to_another_message_and_there_is_no_room_for_more() {
+    void a_reply_handler_may_send_a_message_although_the_outbox_is_full() {
         EntityKit<Relay> full = EntityKit.of(Relay::new, "r");
         full.ask(new Relay.Begin(10_000));
 

@@ -67,7 +67,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void what_an_entity_sends_with_a_write_arrives() {
+    void an_outbox_message_is_delivered() {
         assertThat(payer("a").await(new Payer.Pay("a", 30))).isEqualTo(1);
         assertThat(payer("a").await(new Payer.Pay("a", 12))).isEqualTo(2);
 
@@ -75,7 +75,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void the_sender_hears_of_replies_and_refusals() {
+    void the_sender_receives_replies_and_rejections() {
         payer("b").await(new Payer.Pay("b", 30));
         payer("b").await(new Payer.Take("b", 20));
         payer("b").await(new Payer.Take("b", 20));
@@ -85,7 +85,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void what_the_receiver_cannot_store_is_sent_again_and_counts_once() {
+    void a_message_whose_receiver_fails_to_write_is_resent_and_takes_effect_once() {
         sharding.entity(Purse.class, "c").await(new Purse.Deposit(1));
         payer("c").await(new Payer.Remember("far", Duration.ofDays(1))); // it is on the agenda
         FencingJournal.GATE.set(new CompletableFuture<>());
@@ -98,21 +98,21 @@ class StoredMessagesTest {
     }
 
     @Test
-    void a_receiver_forgets_old_senders_and_takes_nothing_twice() {
+    void a_receiver_with_hundreds_of_senders_handles_no_message_twice() {
         IntStream.range(0, 600).forEach(index -> payer("many" + index).await(new Payer.Pay("many", 1)));
 
         awaitBalance("many", 600);
     }
 
     @Test
-    void more_messages_than_an_entity_may_have_are_refused_at_once() {
+    void a_write_with_more_messages_than_the_outbox_limit_fails_immediately() {
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> payer("j").await(new Payer.Share(10_001)))
-                .withMessageContaining("a write may send 10000 messages, not 10001");
+                .withMessageContaining("a write may send at most 10000 messages, not 10001");
     }
 
     @Test
-    void an_entity_with_many_senders_is_erased_soon() {
+    void an_entity_with_many_senders_is_erased_promptly() {
         IntStream.range(0, 190).forEach(index -> payer("few" + index).await(new Payer.Pay("few", 1)));
         awaitBalance("few", 190);
 
@@ -121,7 +121,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void a_reminder_comes_when_its_time_has_come_though_the_entity_has_left_memory() {
+    void a_reminder_fires_although_the_entity_has_been_passivated() {
         Instant before = Instant.now();
         payer("d").await(new Payer.Remember("milk", Duration.ofSeconds(2)));
 
@@ -131,7 +131,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void reminders_come_though_many_entities_were_erased_by_theirs() {
+    void reminders_still_fire_after_many_entities_erased_themselves_in_a_reminder() {
         IntStream.range(0, 100).forEach(index -> payer("leaves" + index).await(new Payer.LeaveSoon()));
 
         payer("i").await(new Payer.Remember("milk", Duration.ofSeconds(1)));
@@ -140,7 +140,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void a_reminder_that_was_cancelled_does_not_come() {
+    void a_canceled_reminder_does_not_fire() {
         payer("e").await(new Payer.Remember("milk", Duration.ofSeconds(1)));
         payer("e").await(new Payer.Remember("bread", Duration.ofSeconds(2)));
         payer("e").await(new Payer.Forget("milk"));
@@ -149,7 +149,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void what_waits_for_an_answer_is_visible() {
+    void unanswered_messages_are_reported() {
         payer("h").await(new Payer.Waste("h"));
 
         Awaitility.await()
@@ -160,7 +160,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void nothing_is_sent_when_the_write_is_refused() {
+    void nothing_is_sent_when_the_write_is_rejected() {
         payer("f").await(new Payer.Notes());
         FencingJournal.REFUSING.set(true);
         assertThatExceptionOfType(WriteFailed.class).isThrownBy(() -> payer("f").await(new Payer.Pay("f", 5)));
@@ -173,7 +173,7 @@ class StoredMessagesTest {
     }
 
     @Test
-    void who_waits_for_the_agenda_of_a_shard_is_answered_when_that_fails() {
+    void requests_that_wait_for_the_wakeup_schedule_fail_when_its_write_fails() {
         FencingJournal.GATE.set(new CompletableFuture<>());
         FencingJournal.FENCED.set(true);
         List<CompletableFuture<Integer>> paid = IntStream.range(0, 200)

@@ -8,6 +8,6 @@ public final class TestProtocols {
     private TestProtocols() {}
 
     public static TypeProtocol of(EntityType<?> type) {
-        return ProtocolTable.of(List.of(type)).ofType(type.name());
+        return ProtocolTable.of(List.of(type)).protocolOf(type.name());
     }
 }

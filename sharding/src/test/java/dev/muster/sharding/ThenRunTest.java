@@ -68,7 +68,7 @@ class ThenRunTest {
 
     @ParameterizedTest
     @EnumSource
-    void the_action_does_not_run_when_the_write_is_refused(Route route) {
+    void the_action_does_not_run_when_the_write_is_rejected(Route route) {
         String id = "refused-" + route;
 
         deliver(
@@ -84,7 +84,7 @@ class ThenRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ASK", "ONCE"})
-    void an_action_that_throws_leaves_the_write_the_reply_and_the_other_actions(Route route) {
+    void an_action_that_throws_does_not_affect_the_write_the_reply_or_other_actions(Route route) {
         String id = "throwing-" + route;
         long failures = node.sharding().counters().failures();
 

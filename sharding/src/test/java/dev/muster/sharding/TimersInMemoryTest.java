@@ -78,7 +78,7 @@ class TimersInMemoryTest {
     }
 
     @Test
-    void an_idle_entity_leaves_memory_only_when_its_timer_is_over() {
+    void an_idle_entity_is_passivated_only_after_its_timer_has_ended() {
         node.ask("once", new Basket.Reserve(Duration.ofHours(1)));
         node.ask("again", new Basket.Remind(Duration.ofHours(1)));
         node.ask("bought", new Basket.Reserve(Duration.ofHours(1)));
@@ -94,7 +94,7 @@ class TimersInMemoryTest {
     }
 
     @Test
-    void it_counts_as_in_use_until_the_timer_is_over() {
+    void the_idle_period_starts_when_the_timer_ends() {
         node.ask("once", new Basket.Reserve(Duration.ofHours(1)));
         node.sweep(IDLE);
         node.ask("once", new Basket.Buy());

@@ -2,7 +2,7 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.codec.Protocols;
+import dev.muster.sharding.codec.ProtocolRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,12 +87,12 @@ class TwoReleasesTest {
     }
 
     @Test
-    void what_an_old_owner_does_not_know_is_done_once_a_new_one_has_taken_its_place() {
+    void a_request_unknown_to_an_old_owner_runs_once_a_new_owner_takes_over() {
         Sharding old = start(OldTill.class, OldTill::new, TestNode.PATIENT);
         old.entity(OldTill.class, "t").await(new OldTill.Pay(0, OldTill.Coin.EURO));
         EntityRef<NewTill> till =
                 start(NewTill.class, NewTill::new, TestNode.PATIENT).entity(NewTill.class, "t");
-        Protocols.of(kits.get(0).system()).rollout("Till").set(null, true);
+        ProtocolRegistry.of(kits.get(0).system()).rollout("Till").update(null, true);
 
         List<CompletableFuture<String>> early = List.of(
                 ask(till, new NewTill.Refund(1)),
@@ -121,7 +121,7 @@ class TwoReleasesTest {
     }
 
     @Test
-    void when_the_time_is_up_the_failure_says_what_the_owner_does_not_know_and_what_was_told_is_counted() {
+    void an_unsupported_ask_times_out_with_the_reason_and_an_unsupported_tell_is_counted() {
         Sharding old = start(OldTill.class, OldTill::new, TestNode.PATIENT);
         old.entity(OldTill.class, "t").await(new OldTill.Pay(0, OldTill.Coin.EURO));
         Sharding present = start(NewTill.class, NewTill::new, TestNode.PATIENT.withAskTimeout(Duration.ofMillis(500)));
@@ -132,14 +132,15 @@ class TwoReleasesTest {
 
         // On a busy machine the time may be up while an attempt is under way, of which nobody knows then.
         patiently()
-                .untilAsserted(() -> assertThat(till.ask(new NewTill.Refund(1)))
-                        .failsWithin(1, TimeUnit.MINUTES)
-                        .withThrowableThat()
-                        .havingCause()
-                        .isInstanceOf(NotOwner.class)
-                        .withMessageMatching(
-                                "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
-                                        + "nothing was done\\. It was asked \\d+ times in \\d+ ms; ask again later"));
+                .untilAsserted(
+                        () -> assertThat(till.ask(new NewTill.Refund(1)))
+                                .failsWithin(1, TimeUnit.MINUTES)
+                                .withThrowableThat()
+                                .havingCause()
+                                .isInstanceOf(NotOwner.class)
+                                .withMessageMatching(
+                                        "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
+                                                + "nothing was done\\. The request was sent \\d+ times in \\d+ ms; retry later"));
 
         patiently().until(() -> {
             till.tell(new NewTill.Refund(2));
@@ -149,7 +150,7 @@ class TwoReleasesTest {
     }
 
     @Test
-    void an_answer_that_the_old_release_cannot_read_says_that_the_request_was_carried_out() {
+    void a_reply_that_the_old_release_cannot_read_reports_that_the_request_has_run() {
         Sharding present = start(NewTill.class, NewTill::new, TestNode.PATIENT);
         present.entity(NewTill.class, "t").await(new NewTill.Pay(0, NewTill.Coin.EURO, null));
         EntityRef<OldTill> till =
@@ -160,8 +161,7 @@ class TwoReleasesTest {
                 .withThrowableThat()
                 .havingCause()
                 .isInstanceOf(UnserializableMessage.class)
-                .withMessageStartingWith(
-                        "Till [t] has carried out OldTill.Favourite, but this node cannot read the answer")
+                .withMessageStartingWith("Till [t] executed OldTill.Favourite, but this node cannot decode the reply")
                 .withMessageContaining("POUND");
     }
 

@@ -51,7 +51,7 @@ class UnfencedTypesTest {
     }
 
     @Test
-    void requests_with_a_key_are_refused() {
+    void requests_with_an_idempotency_key_are_rejected() {
         EntityRef<Purse> purse = sharding.entity(Purse.class, "a");
 
         assertThatIllegalStateException()
@@ -61,7 +61,7 @@ class UnfencedTypesTest {
     }
 
     @Test
-    void stored_messages_to_them_are_refused_and_nothing_is_stored() {
+    void outbox_messages_to_an_unfenced_type_are_rejected_and_nothing_is_stored() {
         EntityRef<Payer> payer = sharding.entity(Payer.class, "a");
 
         assertThatExceptionOfType(EntityFailed.class)
@@ -72,7 +72,7 @@ class UnfencedTypesTest {
     }
 
     @Test
-    void they_send_no_stored_messages() {
+    void an_unfenced_type_cannot_send_outbox_messages() {
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> sharding.entity(Gossip.class, "a").await(new Gossip.Tell("c")))
                 .withMessageContaining(REASON);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import dev.muster.sharding.behavior.LateReplies;
+import dev.muster.sharding.behavior.DeferredReplyQueue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ class WaitingTest {
     }
 
     @Test
-    void whoever_waits_is_answered_when_it_has_happened() {
+    void reply_all_completes_the_deferred_requests() {
         List<CompletableFuture<Long>> buyers = List.of(await("two"), await("two"));
 
         assertThat(order("two").await(new Order.Pay(7))).isEqualTo(7);
@@ -67,7 +67,7 @@ class WaitingTest {
     }
 
     @Test
-    void a_refusal_reaches_all_that_wait() {
+    void reject_all_fails_every_deferred_request() {
         CompletableFuture<Long> buyer = await("refused");
 
         assertThat(order("refused").await(new Order.GiveUp("sold out"))).isEqualTo(1);
@@ -81,7 +81,7 @@ class WaitingTest {
     }
 
     @Test
-    void whoever_waits_is_answered_although_the_entity_has_left_memory_and_failed() {
+    void a_deferred_request_survives_passivation_and_failure_of_the_entity() {
         CompletableFuture<Long> buyer = await("patient");
         Awaitility.await().atMost(LONG).until(() -> Order.GONE.contains("patient"));
         assertThatExceptionOfType(EntityFailed.class)
@@ -93,7 +93,7 @@ class WaitingTest {
     }
 
     @Test
-    void what_a_handler_tells_others_leaves_with_its_write_or_not_at_all() {
+    void tells_from_a_handler_are_sent_only_if_its_write_commits() {
         FencingJournal.REFUSING.set(true);
         assertThatExceptionOfType(WriteFailed.class).isThrownBy(() -> order("a").await(new Order.Pay(1)));
         FencingJournal.REFUSING.set(false);
@@ -112,15 +112,17 @@ class WaitingTest {
     }
 
     @Test
-    void a_handler_that_waits_for_an_answer_although_it_must_not_gets_it() {
+    void a_handler_that_blocks_on_an_ask_still_gets_the_reply() {
         assertThat(order("i").await(new Order.Impatient())).isEmpty();
     }
 
     @Test
-    void in_the_kit_an_outcome_has_its_reply_once_the_entity_has_answered() {
+    void in_the_kit_a_deferred_outcome_completes_when_the_entity_replies() {
         Outcome<Long> buyer = kit.ask(new Order.AwaitPayment());
         assertThat(buyer.isAnswered()).isFalse();
-        assertThatIllegalStateException().isThrownBy(buyer::reply).withMessageContaining("answers this request later");
+        assertThatIllegalStateException()
+                .isThrownBy(buyer::reply)
+                .withMessageContaining("has deferred its reply to this request");
 
         kit.restart();
         assertThatExceptionOfType(EntityFailed.class).isThrownBy(() -> kit.ask(new Order.PayBadly(5)));
@@ -133,7 +135,7 @@ class WaitingTest {
     }
 
     @Test
-    void in_the_kit_too_whoever_waits_does_so_for_the_time_out_of_the_ask_only() {
+    void in_the_kit_a_deferred_request_fails_at_the_ask_timeout() {
         Outcome<Long> early = kit.ask(new Order.AwaitPayment());
         kit.restartAt(kit.now().plusSeconds(1));
         kit.advance(Duration.ofSeconds(1));
@@ -148,16 +150,16 @@ class WaitingTest {
     }
 
     @Test
-    void when_too_many_wait_the_one_that_has_waited_longest_gives_way() {
+    void the_oldest_deferred_request_fails_when_the_limit_is_exceeded() {
         List<Outcome<Long>> buyers = new ArrayList<>();
-        for (int i = 0; i <= LateReplies.MOST; i++) {
+        for (int i = 0; i <= DeferredReplyQueue.MAX_WAITING; i++) {
             buyers.add(kit.ask(new Order.AwaitPayment()));
         }
 
         assertThatExceptionOfType(Overloaded.class)
                 .isThrownBy(() -> buyers.get(0).reply())
-                .withMessage("Order [k] has more than 1000 requests to answer later");
+                .withMessage("Order [k] has more than 1000 requests waiting for a deferred reply");
         assertThat(buyers.get(1).isAnswered()).isFalse();
-        assertThat(kit.ask(new Order.GiveUp("late")).reply()).isEqualTo(LateReplies.MOST);
+        assertThat(kit.ask(new Order.GiveUp("late")).reply()).isEqualTo(DeferredReplyQueue.MAX_WAITING);
     }
 }

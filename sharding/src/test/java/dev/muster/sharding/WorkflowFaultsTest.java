@@ -51,8 +51,8 @@ class WorkflowFaultsTest {
 
     static List<Named<String>> unstorableTexts() {
         return List.of(
-                named("too large", "x".repeat(WireCodec.LARGEST_VALUE + 1)),
-                named("no room for a reason", "x".repeat(WireCodec.LARGEST_VALUE - 400)),
+                named("too large", "x".repeat(WireCodec.MAX_VALUE_BYTES + 1)),
+                named("no room for a reason", "x".repeat(WireCodec.MAX_VALUE_BYTES - 400)),
                 named("not encodable", "\uD83D is cut"),
                 named("not decodable", "unreadable"));
     }
@@ -84,7 +84,7 @@ class WorkflowFaultsTest {
 
     @ParameterizedTest
     @MethodSource("throwables")
-    void a_step_that_throws_is_stuck_and_the_call_before_it_stays_done(Throwable thrown) {
+    void a_step_that_throws_is_stuck_and_the_preceding_call_stays_completed(Throwable thrown) {
         Harness flow = new Harness(w -> {
             w.calling("charge", bank);
             w.<Void>step("render", plan -> raise(thrown));
@@ -162,7 +162,7 @@ class WorkflowFaultsTest {
     }
 
     @Test
-    void a_successful_call_is_not_forgotten_when_its_repetition_is_refused() {
+    void a_successful_call_is_not_forgotten_when_its_repetition_is_rejected() {
         Harness flow = charging(this::keepUnlessBroken);
         bank.last().complete("paid");
         flow.status();
@@ -219,7 +219,7 @@ class WorkflowFaultsTest {
     }
 
     @Test
-    void skip_goes_on_without_a_result_that_cannot_be_kept() {
+    void skip_continues_without_a_result_that_cannot_be_kept() {
         Harness flow = charging(this::keepUnlessBroken);
         bank.last().complete("paid");
 
@@ -260,14 +260,14 @@ class WorkflowFaultsTest {
     }
 
     @Test
-    void a_plan_that_cannot_be_stored_after_nothing_is_stuck() {
+    void an_unstorable_plan_after_a_nothing_action_makes_the_workflow_stuck() {
         Harness flow = new Harness(w -> w.idle("derive").keep((plan, none) -> new Plan("\uD83D")));
 
         assertThat(flow.position()).isEqualTo("STUCK derive");
     }
 
     @Test
-    void reasons_that_cannot_be_stored_exactly_are_repaired() {
+    void blank_or_malformed_reasons_are_sanitized() {
         Harness refused = new Harness(w -> w.step("check", plan -> w.refuse(null)));
         Harness undone = new Harness(w -> w.waitFor("note", Note.class));
 
@@ -278,7 +278,7 @@ class WorkflowFaultsTest {
     }
 
     @Test
-    void a_step_name_that_cannot_be_stored_is_refused() {
+    void a_step_name_that_cannot_be_stored_is_rejected() {
         assertThatIllegalArgumentException().isThrownBy(() -> new Harness(w -> w.idle("\uD83D")));
     }
 
@@ -366,7 +366,7 @@ class WorkflowFaultsTest {
     }
 
     @Test
-    void a_step_that_turns_to_an_entity_after_an_unknown_outcome_is_stuck() {
+    void a_step_that_switches_to_an_ask_after_an_unknown_outcome_is_stuck() {
         Harness flow = callingOnce((w, plan) -> w.ask(Purse.class, "p", new Purse.Withdraw(5)));
 
         flow.advanceHours(1);

@@ -128,7 +128,7 @@ class WorkflowOnNodeTest {
     }
 
     @Test
-    void transfers_are_done_whole_or_not_at_all() {
+    void transfers_complete_fully_or_not_at_all() {
         IntStream.range(0, 5).forEach(index -> purse("from" + index).await(new Purse.Deposit(10)));
 
         List<Phase> ends = IntStream.range(0, 100).mapToObj(WorkflowOnNodeTest::transfer).toList().stream()
@@ -144,7 +144,7 @@ class WorkflowOnNodeTest {
     }
 
     @Test
-    void one_that_waits_leaves_memory_and_goes_on_when_it_gets_what_it_waits_for() {
+    void a_waiting_workflow_is_passivated_and_continues_when_its_signal_arrives() {
         purse("ann").await(new Purse.Deposit(10));
         EntityRef<Purchase> purchase = sharding.entity(Purchase.class, "p");
         purchase.await(Purchase.start(new Purchase.Plan("ann", 3, "", "")));
@@ -168,7 +168,7 @@ class WorkflowOnNodeTest {
     }
 
     @Test
-    void those_that_are_stuck_are_listed_until_they_go_on() {
+    void stuck_workflows_are_listed_until_they_continue() {
         purse("joe").await(new Purse.Deposit(10));
         EntityRef<Purchase> purchase = sharding.entity(Purchase.class, "stuck");
         WORLD.isBroken = true;
@@ -191,7 +191,7 @@ class WorkflowOnNodeTest {
     }
 
     @Test
-    void an_entity_that_stores_nothing_is_called_like_a_service_outside() {
+    void an_entity_that_stores_nothing_can_be_reached_with_call_but_not_with_ask() {
         EntityRef<Greeting> stored = sharding.entity(Greeting.class, "stored");
         EntityRef<Greeting> called = sharding.entity(Greeting.class, "called");
 
@@ -203,7 +203,7 @@ class WorkflowOnNodeTest {
     }
 
     @Test
-    void one_that_cannot_keep_an_answer_says_so() {
+    void a_workflow_that_cannot_keep_a_reply_is_reported_as_stuck() {
         EntityRef<Saving> saving = sharding.entity(Saving.class, "s");
 
         saving.await(Saving.start(new Saving.Plan("pig")));

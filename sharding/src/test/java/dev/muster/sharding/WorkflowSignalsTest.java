@@ -7,10 +7,10 @@ import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
-import dev.muster.sharding.saga.Awaited;
-import dev.muster.sharding.saga.Phase;
-import dev.muster.sharding.saga.Progress;
-import dev.muster.sharding.saga.Run;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ class WorkflowSignalsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void a_signal_has_the_same_effect_whether_it_is_early_or_punctual(boolean isEarly) {
+    void a_signal_has_the_same_effect_whether_it_arrives_early_or_at_its_step(boolean isEarly) {
         Harness flow = quoting("note");
 
         if (isEarly) {
@@ -172,9 +172,20 @@ class WorkflowSignalsTest {
     @Test
     void an_early_signal_that_an_older_version_has_already_kept_is_not_awaited_again() {
         Harness flow = quoting("note");
-        Progress progress = new Progress(
-                Phase.RUNNING, "quote", Awaited.CALL, 1, 0, 0, "", false, false, "", List.of(), List.of("note"));
-        flow.kit.restartFromState(new Run<>(new Plan(""), new Plan("700 "), 0, progress));
+        SagaProgress progress = new SagaProgress(
+                SagaPhase.RUNNING,
+                "quote",
+                AwaitedInput.CALL,
+                1,
+                0,
+                0,
+                "",
+                false,
+                false,
+                "",
+                List.of(),
+                List.of("note"));
+        flow.kit.restartFromState(new WorkflowState<>(new Plan(""), new Plan("700 "), 0, progress));
 
         quotes.last().complete("9");
 
@@ -195,7 +206,7 @@ class WorkflowSignalsTest {
     }
 
     @Test
-    void a_workflow_at_a_retired_wait_continues_when_it_is_activated() {
+    void a_workflow_whose_wait_step_was_replaced_continues_when_it_is_activated() {
         Harness flow = approving();
 
         release.set(2);
@@ -205,7 +216,7 @@ class WorkflowSignalsTest {
     }
 
     @Test
-    void a_workflow_at_a_retired_wait_continues_without_any_request() {
+    void a_workflow_whose_wait_step_was_replaced_continues_without_any_request() {
         Harness flow = approving();
         flow.advanceHours(1);
 

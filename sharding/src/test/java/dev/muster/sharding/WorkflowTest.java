@@ -49,7 +49,7 @@ class WorkflowTest {
     }
 
     @Test
-    void what_was_done_is_undone_when_a_later_step_is_refused() {
+    void completed_steps_are_compensated_when_a_later_step_is_rejected() {
         transfer.ask(Transfer.start(PLAN));
         last(transfer).reply(0L);
         last(transfer).fail(new RequestRejected("bob has closed"));
@@ -78,7 +78,7 @@ class WorkflowTest {
     }
 
     @Test
-    void the_same_plan_again_is_one_run_and_another_is_refused() {
+    void a_repeated_start_is_idempotent_and_a_different_plan_is_rejected() {
         transfer.ask(Transfer.start(PLAN));
         assertThat(transfer.ask(Transfer.start(PLAN)).reply().step()).isEqualTo("withdraw");
         assertThat(transfer.ask(Transfer.start(new Transfer.Plan("ann", "bob", 6)))
@@ -93,7 +93,7 @@ class WorkflowTest {
     }
 
     @Test
-    void it_goes_on_after_a_restart_at_each_step() {
+    void a_workflow_resumes_after_a_restart_at_each_step() {
         transfer.ask(Transfer.start(PLAN));
         transfer.restart();
         last(transfer).reply(0L);
@@ -113,7 +113,7 @@ class WorkflowTest {
     }
 
     @Test
-    void an_undo_that_is_refused_is_tried_again_ever_more_slowly() {
+    void a_rejected_compensation_is_retried_with_a_growing_backoff() {
         transfer.ask(Transfer.start(PLAN));
         last(transfer).reply(0L);
         last(transfer).fail(new RequestRejected("no"));
@@ -136,7 +136,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_person_decides_what_becomes_of_one_that_is_stuck() {
+    void an_operator_can_retry_or_skip_a_stuck_step() {
         transfer.ask(Transfer.start(PLAN));
         last(transfer).reply(0L);
         last(transfer).fail(new RequestRejected("no"));
@@ -152,11 +152,11 @@ class WorkflowTest {
     }
 
     @Test
-    void a_step_whose_message_is_under_way_cannot_be_skipped() {
+    void a_step_whose_message_is_in_flight_cannot_be_skipped() {
         transfer.ask(Transfer.start(PLAN));
 
         assertThat(transfer.ask(Transfer.skip("withdraw")).rejection().orElse(""))
-                .contains("waits for the answer to the step [withdraw]");
+                .contains("is waiting for the result of the step [withdraw]");
         last(transfer).fail(new RequestRejected("ann has too little"));
 
         assertThat(where(transfer)).isEqualTo("UNDONE ");
@@ -174,7 +174,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_step_that_this_release_does_not_have_can_be_skipped_whatever_is_under_way() {
+    void a_step_missing_from_this_release_can_be_skipped_while_its_message_is_in_flight() {
         start(5);
         world.removed.add("pay");
         purchase.restart();
@@ -183,7 +183,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_person_can_have_it_undone_but_first_the_present_step_is_settled() {
+    void undo_waits_for_the_outcome_of_the_current_step() {
         transfer.ask(Transfer.start(PLAN));
 
         assertThat(transfer.ask(Transfer.undo("a mistake")).reply().phase()).isEqualTo(Phase.UNDOING);
@@ -196,7 +196,7 @@ class WorkflowTest {
     }
 
     @Test
-    void whoever_waits_for_the_end_hears_of_it() {
+    void an_end_request_is_answered_when_the_workflow_finishes() {
         Outcome<WorkflowStatus> end = transfer.ask(Transfer.end());
         transfer.ask(Transfer.start(PLAN));
         last(transfer).reply(0L);
@@ -210,7 +210,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_step_waits_for_somebody_as_long_as_it_may() {
+    void a_step_waits_for_its_signal_until_its_deadline() {
         start(5);
         last(purchase).reply(0L);
         purchase.advance(Duration.ofDays(6));
@@ -225,7 +225,7 @@ class WorkflowTest {
     }
 
     @Test
-    void what_a_step_waits_for_may_come_before_it_and_counts_once() {
+    void a_signal_may_arrive_before_its_step_and_is_accepted_once() {
         assertThat(purchase.ask(new Purchase.Approve("eve")).rejection()).isPresent();
         start(5);
         assertThat(purchase.ask(new Purchase.Approve("eve")).rejection()).isEmpty();
@@ -233,12 +233,12 @@ class WorkflowTest {
         purchase.restart();
         last(purchase).reply(0L);
         assertThat(where(purchase)).isEqualTo("RUNNING order");
-        assertThat(((dev.muster.sharding.saga.Run<?>) purchase.state()).latest())
+        assertThat(((dev.muster.sharding.saga.WorkflowState<?>) purchase.state()).currentPlan())
                 .isEqualTo(new Purchase.Plan("ann", 5, "eve", ""));
     }
 
     @Test
-    void a_service_outside_is_called_again_with_the_same_key_and_its_answer_is_kept() {
+    void a_failed_call_is_retried_with_the_same_key_and_its_result_is_kept() {
         startAndApprove();
         assertThat(world.calls).hasSize(1);
         world.last().completeExceptionally(new IllegalStateException("busy"));
@@ -255,7 +255,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_call_that_was_lost_with_its_node_is_made_again() {
+    void a_call_that_was_interrupted_by_a_restart_is_repeated() {
         startAndApprove();
         purchase.restart();
         assertThat(world.calls).hasSize(2);
@@ -272,7 +272,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_refusal_from_outside_is_final() {
+    void a_rejection_by_an_external_service_is_final() {
         startAndApprove();
         world.last().completeExceptionally(new RequestRejected("sold out"));
 
@@ -281,7 +281,7 @@ class WorkflowTest {
     }
 
     @Test
-    void when_calls_fail_too_often_it_is_found_out_what_they_did_before_that_is_undone() {
+    void a_call_that_used_up_its_attempts_is_repeated_until_its_outcome_is_known() {
         startAndApprove();
         for (int attempt = 1; attempt <= 5; attempt++) {
             world.last().completeExceptionally(new IllegalStateException("busy"));
@@ -300,7 +300,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_step_may_take_weeks_and_may_refuse_to_go_on() {
+    void a_step_may_pause_for_weeks_and_may_refuse_to_continue() {
         start(0);
         last(purchase).reply(0L);
         purchase.ask(new Purchase.Approve("nobody"));
@@ -313,7 +313,7 @@ class WorkflowTest {
     }
 
     @Test
-    void code_that_throws_makes_it_stuck_until_it_is_mended() {
+    void a_step_function_that_throws_makes_the_workflow_stuck_until_it_is_fixed() {
         world.isBroken = true;
         start(0);
         last(purchase).reply(0L);
@@ -329,7 +329,7 @@ class WorkflowTest {
     }
 
     @Test
-    void an_end_is_forgotten_after_its_time_and_the_id_may_be_used_again() {
+    void a_finished_workflow_is_erased_after_its_retention_and_the_id_can_be_reused() {
         start(0);
         last(purchase).reply(0L);
         purchase.ask(new Purchase.Approve("eve"));
@@ -344,7 +344,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_release_without_the_present_step_waits_for_one_that_has_it() {
+    void a_workflow_at_a_removed_step_is_stuck_until_a_release_restores_it() {
         start(5);
         world.removed.add("pay");
         purchase.restart();
@@ -362,7 +362,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_pause_that_ends_in_a_release_without_it_is_not_begun_again() {
+    void a_pause_that_ended_while_its_step_was_removed_does_not_start_over() {
         start(0);
         last(purchase).reply(0L);
         purchase.ask(new Purchase.Approve("eve"));
@@ -379,7 +379,7 @@ class WorkflowTest {
     }
 
     @Test
-    void what_cannot_be_undone_by_this_release_waits_for_one_that_can() {
+    void a_missing_compensation_step_waits_for_a_release_that_has_it() {
         startAndApprove();
         world.removed.add("pay");
         purchase.restart();
@@ -419,7 +419,7 @@ class WorkflowTest {
     }
 
     @Test
-    void another_entity_starts_a_workflow_with_what_it_stores() {
+    void another_entity_starts_a_workflow_through_its_outbox() {
         EntityKit<Customer> customer = EntityKit.of(Customer::new, "ann");
 
         customer.ask(new Customer.Order(5));
@@ -455,7 +455,7 @@ class WorkflowTest {
     }
 
     @Test
-    void an_id_that_no_entity_can_have_makes_it_stuck_as_in_a_cluster() {
+    void an_invalid_entity_id_makes_the_workflow_stuck_as_in_a_cluster() {
         WorkflowStatus status =
                 transfer.ask(Transfer.start(new Transfer.Plan("", "bob", 5))).reply();
 
@@ -478,7 +478,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_call_has_the_same_key_each_time_also_when_it_is_the_first_step() {
+    void a_call_has_the_same_key_on_every_attempt_even_as_the_first_step() {
         List<String> keys = new ArrayList<>();
         EntityKit<Booking> booking = EntityKit.of(() -> new Booking(keys), "b");
 
@@ -523,7 +523,7 @@ class WorkflowTest {
         "call, the function of keep(...) for [call] must return the new plan",
         "start, the call of [start] must return a CompletionStage"
     })
-    void a_function_that_returns_nothing_makes_it_stuck_until_it_is_mended(String step, String reason) {
+    void a_function_that_returns_null_makes_the_workflow_stuck_until_it_is_fixed(String step, String reason) {
         List<String> calls = new ArrayList<>();
         AtomicBoolean isMended = new AtomicBoolean();
         EntityKit<Forgetting> kit = EntityKit.of(() -> new Forgetting(calls, isMended.get()), "f");
@@ -543,7 +543,7 @@ class WorkflowTest {
     }
 
     @Test
-    void an_answer_that_cannot_be_kept_comes_again_until_it_can() {
+    void a_reply_that_cannot_be_kept_is_redelivered_until_it_can() {
         AtomicBoolean isMended = new AtomicBoolean();
         EntityKit<Forgetting> kit = EntityKit.of(() -> new Forgetting(List.of(), isMended.get()), "f");
         kit.ask(Forgetting.start(new Forgetting.Plan("ask")));
@@ -574,7 +574,7 @@ class WorkflowTest {
     }
 
     @Test
-    void a_step_that_makes_no_sense_is_refused_in_the_constructor() {
+    void an_invalid_step_declaration_is_rejected_in_the_constructor() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> new Wrong(wrong -> {
                     wrong.step("a");
@@ -593,6 +593,6 @@ class WorkflowTest {
                 .withMessageContaining("[a] must be tried at least once");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Wrong(wrong -> wrong.step("a").within(Duration.ZERO)))
-                .withMessageContaining("[a] must have some time");
+                .withMessageContaining("[a] must have a positive timeout");
     }
 }

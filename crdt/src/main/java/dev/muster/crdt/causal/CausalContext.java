@@ -15,10 +15,10 @@ import java.util.function.LongPredicate;
  * values.
  */
 public final class CausalContext {
-    private static final long[] NONE = {};
+    private static final long[] NO_RUNS = {};
 
     /** The context of a replica that has seen nothing. */
-    public static final CausalContext EMPTY = new CausalContext(NONE, new long[0][]);
+    public static final CausalContext EMPTY = new CausalContext(NO_RUNS, new long[0][]);
 
     /** Ascending. */
     private final long[] replicas;
@@ -46,7 +46,7 @@ public final class CausalContext {
 
     /** Collects dots and intervals, in any order, in linear time. */
     public static final class Builder {
-        private final SortedMap<Long, Intervals> collected = new TreeMap<>();
+        private final SortedMap<Long, IntervalCollector> collected = new TreeMap<>();
 
         /** Adds one dot. */
         public Builder add(Dot dot) {
@@ -58,7 +58,7 @@ public final class CausalContext {
             if (first < 1 || last < first) {
                 throw new IllegalArgumentException("interval must be 1 <= first <= last, was " + first + " to " + last);
             }
-            collected.computeIfAbsent(replica, r -> new Intervals()).add(first, last);
+            collected.computeIfAbsent(replica, r -> new IntervalCollector()).add(first, last);
             return this;
         }
 
@@ -72,10 +72,10 @@ public final class CausalContext {
         public CausalContext build() {
             long[] replicas = new long[collected.size()];
             long[][] runs = new long[replicas.length][];
-            int at = 0;
+            int index = 0;
             for (var entry : collected.entrySet()) {
-                replicas[at] = entry.getKey();
-                runs[at++] = entry.getValue().toArray();
+                replicas[index] = entry.getKey();
+                runs[index++] = entry.getValue().toArray();
             }
             return new CausalContext(replicas, runs);
         }
@@ -88,9 +88,9 @@ public final class CausalContext {
 
     /** Whether the dot was seen. Logarithmic in the number of gaps. */
     public boolean contains(Dot dot) {
-        int at = Arrays.binarySearch(runsOf(dot.replica()), dot.sequence());
+        int index = Arrays.binarySearch(runsOf(dot.replica()), dot.sequence());
         // An exact hit is an end of an interval. Otherwise an odd insertion point lies inside one.
-        return at >= 0 || (-(at + 1) & 1) == 1;
+        return index >= 0 || (-(index + 1) & 1) == 1;
     }
 
     /** The dot the replica's next write gets: above all of its dots seen here. */
@@ -100,8 +100,8 @@ public final class CausalContext {
 
     /** The highest number of the replica's dots seen here; 0 if there is none. */
     public long last(long replica) {
-        long[] own = runsOf(replica);
-        return own.length == 0 ? 0 : own[own.length - 1];
+        long[] replicaRuns = runsOf(replica);
+        return replicaRuns.length == 0 ? 0 : replicaRuns[replicaRuns.length - 1];
     }
 
     /** All dots of either. */
@@ -109,12 +109,12 @@ public final class CausalContext {
         if (isEmpty()) {
             return other;
         }
-        return other.isEmpty() ? this : combined(other, CausalContext::unite);
+        return other.isEmpty() ? this : combine(other, CausalContext::unionRuns);
     }
 
     /** The dots of this one that the other has not. */
     public CausalContext subtract(CausalContext other) {
-        return isEmpty() || other.isEmpty() ? this : combined(other, CausalContext::cut);
+        return isEmpty() || other.isEmpty() ? this : combine(other, CausalContext::subtractRuns);
     }
 
     /** The dots that both have. */
@@ -129,25 +129,25 @@ public final class CausalContext {
 
     /** The dots of this one that none of these replicas wrote. */
     public CausalContext without(Collection<Long> others) {
-        return only(replica -> !others.contains(replica));
+        return filterByReplica(replica -> !others.contains(replica));
     }
 
     /** The dots of this one that this replica wrote. */
-    public CausalContext by(long writer) {
-        return only(replica -> replica == writer);
+    public CausalContext by(long replicaId) {
+        return filterByReplica(replica -> replica == replicaId);
     }
 
-    private CausalContext only(LongPredicate filter) {
+    private CausalContext filterByReplica(LongPredicate filter) {
         long[] ids = new long[replicas.length];
-        long[][] own = new long[ids.length][];
+        long[][] replicaRuns = new long[ids.length][];
         int size = 0;
-        for (int at = 0; at < replicas.length; at++) {
-            if (filter.test(replicas[at])) {
-                ids[size] = replicas[at];
-                own[size++] = runs[at];
+        for (int index = 0; index < replicas.length; index++) {
+            if (filter.test(replicas[index])) {
+                ids[size] = replicas[index];
+                replicaRuns[size++] = runs[index];
             }
         }
-        return copied(ids, own, size);
+        return fromArrays(ids, replicaRuns, size);
     }
 
     /** For each replica all dots up to its last one here: the least version vector above this context. */
@@ -165,12 +165,12 @@ public final class CausalContext {
     }
 
     /** The first intervals of this one, at most so many. */
-    public CausalContext head(int most) {
-        if (runCount() <= most) {
+    public CausalContext head(int maxRuns) {
+        if (runCount() <= maxRuns) {
             return this;
         }
         Builder head = new Builder();
-        int[] left = {most};
+        int[] left = {maxRuns};
         forEachRun((replica, first, last) -> {
             if (left[0]-- > 0) {
                 head.add(replica, first, last);
@@ -181,10 +181,10 @@ public final class CausalContext {
 
     /** Calls the visitor with each interval, ordered by replica and then by number. */
     public void forEachRun(RunVisitor visitor) {
-        for (int at = 0; at < replicas.length; at++) {
-            long[] own = runs[at];
-            for (int i = 0; i < own.length; i += 2) {
-                visitor.run(replicas[at], own[i], own[i + 1]);
+        for (int index = 0; index < replicas.length; index++) {
+            long[] replicaRuns = runs[index];
+            for (int i = 0; i < replicaRuns.length; i += 2) {
+                visitor.run(replicas[index], replicaRuns[i], replicaRuns[i + 1]);
             }
         }
     }
@@ -192,8 +192,8 @@ public final class CausalContext {
     /** Number of intervals over all replicas: the size of this value. */
     public int runCount() {
         int count = 0;
-        for (long[] own : runs) {
-            count += own.length / 2;
+        for (long[] replicaRuns : runs) {
+            count += replicaRuns.length / 2;
         }
         return count;
     }
@@ -206,12 +206,12 @@ public final class CausalContext {
     }
 
     private long[] runsOf(long replica) {
-        int at = Arrays.binarySearch(replicas, replica);
-        return at < 0 ? NONE : runs[at];
+        int index = Arrays.binarySearch(replicas, replica);
+        return index < 0 ? NO_RUNS : runs[index];
     }
 
     /** Combines the intervals of two contexts replica by replica. */
-    private CausalContext combined(CausalContext other, RunOperator operator) {
+    private CausalContext combine(CausalContext other, RunOperator operator) {
         long[] ids = new long[replicas.length + other.replicas.length];
         long[][] results = new long[ids.length][];
         int size = 0;
@@ -221,20 +221,20 @@ public final class CausalContext {
             boolean isLeft = r == other.replicas.length || (l < replicas.length && replicas[l] <= other.replicas[r]);
             boolean isRight = l == replicas.length || (r < other.replicas.length && other.replicas[r] <= replicas[l]);
             long id = isLeft ? replicas[l] : other.replicas[r];
-            long[] result = operator.apply(isLeft ? runs[l++] : NONE, isRight ? other.runs[r++] : NONE);
+            long[] result = operator.apply(isLeft ? runs[l++] : NO_RUNS, isRight ? other.runs[r++] : NO_RUNS);
             if (result.length > 0) {
                 ids[size] = id;
                 results[size++] = result;
             }
         }
-        return copied(ids, results, size);
+        return fromArrays(ids, results, size);
     }
 
-    private static CausalContext copied(long[] replicas, long[][] runs, int size) {
+    private static CausalContext fromArrays(long[] replicas, long[][] runs, int size) {
         return size == 0 ? EMPTY : new CausalContext(Arrays.copyOf(replicas, size), Arrays.copyOf(runs, size));
     }
 
-    private static long[] unite(long[] left, long[] right) {
+    private static long[] unionRuns(long[] left, long[] right) {
         if (left.length == 0 || right.length == 0) {
             return left.length == 0 ? right : left;
         }
@@ -261,26 +261,27 @@ public final class CausalContext {
         return Arrays.copyOf(result, size);
     }
 
-    private static long[] cut(long[] own, long[] away) {
-        if (own.length == 0 || away.length == 0) {
-            return own;
+    private static long[] subtractRuns(long[] replicaRuns, long[] subtrahend) {
+        if (replicaRuns.length == 0 || subtrahend.length == 0) {
+            return replicaRuns;
         }
         // Only what lies between the ends of the one is looked at, so a small one is cheap beside a large one.
-        int a = runAt(away, own[0]);
-        long[] result = new long[own.length + runAt(away, own[own.length - 1]) - a + 2];
+        int a = indexOfFirstRunFrom(subtrahend, replicaRuns[0]);
+        long[] result = new long
+                [replicaRuns.length + indexOfFirstRunFrom(subtrahend, replicaRuns[replicaRuns.length - 1]) - a + 2];
         int size = 0;
-        for (int i = 0; i < own.length; i += 2) {
-            long first = own[i];
-            long last = own[i + 1];
-            while (a < away.length && away[a + 1] < first) {
+        for (int i = 0; i < replicaRuns.length; i += 2) {
+            long first = replicaRuns[i];
+            long last = replicaRuns[i + 1];
+            while (a < subtrahend.length && subtrahend[a + 1] < first) {
                 a += 2;
             }
-            for (int k = a; k < away.length && away[k] <= last && first <= last; k += 2) {
-                if (away[k] > first) {
+            for (int k = a; k < subtrahend.length && subtrahend[k] <= last && first <= last; k += 2) {
+                if (subtrahend[k] > first) {
                     result[size++] = first;
-                    result[size++] = away[k] - 1;
+                    result[size++] = subtrahend[k] - 1;
                 }
-                first = away[k + 1] + 1;
+                first = subtrahend[k + 1] + 1;
             }
             if (first <= last) {
                 result[size++] = first;
@@ -291,9 +292,9 @@ public final class CausalContext {
     }
 
     /** Where the first interval stands that does not end before this number. */
-    private static int runAt(long[] runs, long sequence) {
-        int at = Arrays.binarySearch(runs, sequence);
-        return (at < 0 ? -(at + 1) : at) & ~1;
+    private static int indexOfFirstRunFrom(long[] runs, long sequence) {
+        int index = Arrays.binarySearch(runs, sequence);
+        return (index < 0 ? -(index + 1) : index) & ~1;
     }
 
     @Override

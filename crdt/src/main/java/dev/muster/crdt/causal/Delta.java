@@ -56,10 +56,10 @@ public record Delta(List<Write> writes, List<Replacement> replacements, CausalCo
         for (Replacement replacement : replacements) {
             size += sizeOf(replacement);
         }
-        Key last = null;
+        Key previousKey = null;
         for (Write write : writes) {
-            size += sizeOf(write, last);
-            last = write.key();
+            size += sizeOf(write, previousKey);
+            previousKey = write.key();
         }
         return size;
     }
@@ -69,9 +69,9 @@ public record Delta(List<Write> writes, List<Replacement> replacements, CausalCo
     }
 
     /** The name of a key is sent once for writes that follow each other. */
-    static long sizeOf(Write write, @Nullable Key last) {
+    static long sizeOf(Write write, @Nullable Key previousKey) {
         return DOT_BYTES
                 + write.content().length
-                + (write.key().equals(last) ? 0 : 3L * write.key().name().length());
+                + (write.key().equals(previousKey) ? 0 : 3L * write.key().name().length());
     }
 }

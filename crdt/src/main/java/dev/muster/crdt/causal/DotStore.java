@@ -47,9 +47,9 @@ public final class DotStore {
 
     /** Whether a write with this content is in force. */
     public boolean contains(byte[] content) {
-        boolean[] isThere = {false};
-        forEachOf(content, write -> isThere[0] = true);
-        return isThere[0];
+        boolean[] found = {false};
+        forEachWithContent(content, write -> found[0] = true);
+        return found[0];
     }
 
     /** The write with the greatest content, of these that of the greatest dot; null if there is none. */
@@ -73,10 +73,10 @@ public final class DotStore {
         });
     }
 
-    private void forEachOf(byte[] content, Consumer<Write> visitor) {
-        Write like = Write.like(content);
-        writes.forEachFrom(like, write -> {
-            boolean isSame = write.isContentOf(like);
+    private void forEachWithContent(byte[] content, Consumer<Write> visitor) {
+        Write probe = Write.searchKey(content);
+        writes.forEachFrom(probe, write -> {
+            boolean isSame = write.hasSameContentAs(probe);
             if (isSame) {
                 visitor.accept(write);
             }
@@ -86,7 +86,7 @@ public final class DotStore {
 
     /** The writes whose content starts so, in order. */
     public void forEachStartingWith(byte[] prefix, Consumer<Write> visitor) {
-        writes.forEachFrom(Write.like(prefix), write -> {
+        writes.forEachFrom(Write.searchKey(prefix), write -> {
             byte[] content = write.content();
             boolean isInside = content.length >= prefix.length
                     && Arrays.equals(content, 0, prefix.length, prefix, 0, prefix.length);
@@ -98,14 +98,14 @@ public final class DotStore {
     }
 
     /** Calls the one visitor with the writes that only this store has, the other with those that only the other has. */
-    public void forEachDifference(DotStore other, Consumer<Write> onlyHere, Consumer<Write> onlyThere) {
-        writes.forEachDifference(other.writes, onlyHere, onlyThere);
+    public void forEachDifference(DotStore other, Consumer<Write> onlyInThis, Consumer<Write> onlyInOther) {
+        writes.forEachDifference(other.writes, onlyInThis, onlyInOther);
     }
 
     /** The dots of the writes with this content. */
     public CausalContext dotsOf(byte[] content) {
         CausalContext[] dots = {CausalContext.EMPTY};
-        forEachOf(content, write -> dots[0] = dots[0].union(CausalContext.of(write.dot())));
+        forEachWithContent(content, write -> dots[0] = dots[0].union(CausalContext.of(write.dot())));
         return dots[0];
     }
 
@@ -126,8 +126,8 @@ public final class DotStore {
      */
     public SortedMap<Long, Write> latest() {
         SortedMap<Long, Write> latest = new TreeMap<>();
-        forEach(write ->
-                latest.merge(write.replica(), write, (one, other) -> one.sequence() > other.sequence() ? one : other));
+        forEach(write -> latest.merge(
+                write.replica(), write, (left, other) -> left.sequence() > other.sequence() ? left : other));
         return latest;
     }
 

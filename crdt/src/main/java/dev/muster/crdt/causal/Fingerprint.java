@@ -5,13 +5,13 @@ package dev.muster.crdt.causal;
  * replicas; they are no defence against an adversary.
  */
 public final class Fingerprint {
-    private static final long GOLDEN = 0x9E3779B97F4A7C15L;
+    private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
 
     private Fingerprint() {}
 
     /** Of two numbers in this order. */
     public static long of(long first, long second) {
-        return mix(mix(first + GOLDEN) ^ (second + (GOLDEN << 1)));
+        return mix(mix(first + GOLDEN_RATIO) ^ (second + (GOLDEN_RATIO << 1)));
     }
 
     /** Of three numbers in this order. */

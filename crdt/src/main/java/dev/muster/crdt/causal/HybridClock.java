@@ -34,11 +34,11 @@ public final class HybridClock {
     }
 
     /** Follows a time seen in received data; false, and no effect, if it is too far ahead. */
-    public boolean observe(long physicalMillis, HybridTime seen) {
-        if (seen.millis() > physicalMillis + maxDriftMillis) {
+    public boolean observe(long physicalMillis, HybridTime remoteTime) {
+        if (remoteTime.millis() > physicalMillis + maxDriftMillis) {
             return false;
         }
-        last = seen.compareTo(last) > 0 ? seen : last;
+        last = remoteTime.compareTo(last) > 0 ? remoteTime : last;
         return true;
     }
 }

@@ -74,7 +74,7 @@ public record Key(String name, Type type) implements Comparable<Key> {
     /** Checks that there is a name. */
     public Key {
         if (name.isEmpty()) {
-            throw new IllegalArgumentException("a key's name must not be empty");
+            throw new IllegalArgumentException("A key's name must not be empty");
         }
     }
 
@@ -97,8 +97,8 @@ public record Key(String name, Type type) implements Comparable<Key> {
     /** The shard it belongs to, from 0; the same on every node, in every release, and for all types and values of one name. */
     public int shard() {
         int end = name.indexOf(DIVIDER);
-        String first = end < 0 ? name : name.substring(0, end);
-        return (int) Fingerprint.of(first.getBytes(StandardCharsets.UTF_8)) & (SHARDS - 1);
+        String topLevelName = end < 0 ? name : name.substring(0, end);
+        return (int) Fingerprint.of(topLevelName.getBytes(StandardCharsets.UTF_8)) & (SHARDS - 1);
     }
 
     @Override

@@ -8,7 +8,7 @@ package dev.muster.crdt.causal;
  */
 public record Replacement(Dot dot, CausalContext replaced) {
     /** To look for the replacement with this dot. */
-    static Replacement like(Dot dot) {
+    static Replacement searchKey(Dot dot) {
         return new Replacement(dot, CausalContext.EMPTY);
     }
 }

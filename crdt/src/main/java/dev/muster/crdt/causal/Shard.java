@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class Shard {
-    private static final int MOST_RUNS = 1024;
+    private static final int MAX_REPLACED_RUNS = 1024;
 
     /** The shard nobody has written to. */
     public static final Shard EMPTY = new Shard(
@@ -37,11 +37,11 @@ public final class Shard {
     private final SortedTree<Write> writes;
 
     /** Those that only their own replica can replace. */
-    private final SortedTree<Write> owned;
+    private final SortedTree<Write> ownedWrites;
 
     private final SortedTree<DotStore> keys;
 
-    /** What some neighbour may not have heard yet. */
+    /** What some neighbor may not have heard yet. */
     private final SortedTree<Replacement> replacements;
 
     /** Sum over the writes in force. */
@@ -50,13 +50,13 @@ public final class Shard {
     private Shard(
             CausalContext context,
             SortedTree<Write> writes,
-            SortedTree<Write> owned,
+            SortedTree<Write> ownedWrites,
             SortedTree<DotStore> keys,
             SortedTree<Replacement> replacements,
             long fingerprint) {
         this.context = context;
         this.writes = writes;
-        this.owned = owned;
+        this.ownedWrites = ownedWrites;
         this.keys = keys;
         this.replacements = replacements;
         this.fingerprint = fingerprint;
@@ -93,12 +93,12 @@ public final class Shard {
     }
 
     private static void forEachWrite(SortedTree<Write> writes, CausalContext dots, Predicate<Write> visitor) {
-        forEachIn(dots, writes, Write::like, Write::dot, visitor);
+        forEachWithDotIn(dots, writes, Write::searchKey, Write::dot, visitor);
     }
 
     /** The same for those writes only that nobody but their own replica can replace. */
     public void forEachOwnedWrite(CausalContext dots, Consumer<Write> visitor) {
-        forEachWrite(owned, dots, write -> {
+        forEachWrite(ownedWrites, dots, write -> {
             visitor.accept(write);
             return true;
         });
@@ -124,7 +124,7 @@ public final class Shard {
         Dot dot = context.next(replica);
         return new Delta(
                 List.of(new Write(dot, key, content)),
-                replaced.isEmpty() ? List.of() : List.of(new Replacement(dot, withEarlier(replaced))),
+                replaced.isEmpty() ? List.of() : List.of(new Replacement(dot, withTransitivelyReplaced(replaced))),
                 CausalContext.EMPTY);
     }
 
@@ -135,31 +135,31 @@ public final class Shard {
     public Delta removed(long replica, CausalContext replaced) {
         List<Replacement> removals = new ArrayList<>();
         long sequence = context.last(replica);
-        for (CausalContext part : Steps.of(replaced)) {
-            removals.add(new Replacement(new Dot(replica, ++sequence), withEarlier(part)));
+        for (CausalContext part : DeltaSplitter.split(replaced)) {
+            removals.add(new Replacement(new Dot(replica, ++sequence), withTransitivelyReplaced(part)));
         }
         return new Delta(List.of(), removals, CausalContext.EMPTY);
     }
 
     /** The delta of several writes of one replica, each made for the shard as those before it leave it. */
-    public Delta together(List<Function<Shard, Delta>> deltasFor) {
-        Shard now = this;
-        List<Write> made = new ArrayList<>();
+    public Delta together(List<Function<Shard, Delta>> mutators) {
+        Shard current = this;
+        List<Write> allWrites = new ArrayList<>();
         List<Replacement> replaced = new ArrayList<>();
-        for (Function<Shard, Delta> deltaFor : deltasFor) {
-            Delta delta = deltaFor.apply(now);
-            made.addAll(delta.writes());
+        for (Function<Shard, Delta> mutator : mutators) {
+            Delta delta = mutator.apply(current);
+            allWrites.addAll(delta.writes());
             replaced.addAll(delta.replacements());
-            now = now.join(delta).shard;
+            current = current.join(delta).shard;
         }
-        return new Delta(made, replaced, CausalContext.EMPTY);
+        return new Delta(allWrites, replaced, CausalContext.EMPTY);
     }
 
     /**
      * These and what they replaced in their turn, so that whoever gets the last write needs none before it. If that has become
      * too much to carry along, whoever was away for so long finds out by comparing digests.
      */
-    private CausalContext withEarlier(CausalContext replaced) {
+    private CausalContext withTransitivelyReplaced(CausalContext replaced) {
         if (replacements.isEmpty()) {
             return replaced;
         }
@@ -169,51 +169,51 @@ public final class Shard {
             return true;
         });
         CausalContext built = all.build();
-        return built.runCount() <= MOST_RUNS ? built : replaced;
+        return built.runCount() <= MAX_REPLACED_RUNS ? built : replaced;
     }
 
     /** The least shard above this one and the delta: commutative, associative and idempotent. */
     public Joined join(Delta delta) {
-        Editing editing = new Editing(this);
+        Editor editor = new Editor(this);
         for (Write write : delta.writes()) {
             if (!context.contains(write.dot())) {
-                editing.add(write);
+                editor.add(write);
             }
         }
         CausalContext replaced = delta.replaced();
-        forEachWrite(editing.writes, replaced, editing::remove);
-        forEachReplacement(replaced, editing::forget);
+        forEachWrite(editor.writes, replaced, editor::remove);
+        forEachReplacement(replaced, editor::dropReplacement);
         for (Replacement replacement : delta.replacements()) {
             if (!context.contains(replacement.dot())) {
-                editing.replacements = editing.replacements.with(replacement);
+                editor.replacements = editor.replacements.with(replacement);
             }
         }
-        editing.context = context.union(delta.context());
-        return new Joined(editing.joined(), Collections.unmodifiableSet(editing.changed.keySet()));
+        editor.context = context.union(delta.context());
+        return new Joined(editor.toShard(), Collections.unmodifiableSet(editor.changed.keySet()));
     }
 
     /**
      * What these dots, all seen here, stand for, as far as it fits: writes in force first, then removals. Empty if all of them
      * are replaced by writes that everybody has.
      *
-     * @param bytes about how large the delta may be; one write is always taken
+     * @param maxBytes about how large the delta may be; one write is always taken
      */
-    public Delta delta(CausalContext dots, int bytes) {
-        Packing packing = new Packing(this, bytes);
-        forEachWrite(dots, packing::add);
-        forEachReplacement(dots, packing::add);
-        if (packing.hasRoom()) {
+    public Delta delta(CausalContext dots, int maxBytes) {
+        DeltaPacker packer = new DeltaPacker(this, maxBytes);
+        forEachWrite(dots, packer::add);
+        forEachReplacement(dots, packer::add);
+        if (packer.hasRoom()) {
             // A dot that was replaced travels with what replaced it, or a reader would miss both.
-            CausalContext rest = dots.subtract(packing.delta().context());
+            CausalContext rest = dots.subtract(packer.toDelta().context());
             if (!rest.isEmpty()) {
                 replacements.forEach(later -> {
                     if (!later.replaced().intersect(rest).isEmpty()) {
-                        packing.add(later);
+                        packer.add(later);
                     }
                 });
             }
         }
-        return packing.delta();
+        return packer.toDelta();
     }
 
     /** Everything, as one delta. */
@@ -224,33 +224,33 @@ public final class Shard {
 
     /** The same shard without the replacements that all who see these dots know of. */
     public Shard withoutReplacementsIn(CausalContext dots) {
-        Editing editing = new Editing(this);
+        Editor editor = new Editor(this);
         replacements.forEach(replacement -> {
             if (dots.contains(replacement.dot()) && replacement.replaced().leq(dots)) {
-                editing.forget(replacement);
+                editor.dropReplacement(replacement);
             }
         });
-        return editing.joined();
+        return editor.toShard();
     }
 
     private void forEachReplacement(CausalContext dots, Predicate<Replacement> visitor) {
-        forEachIn(dots, replacements, Replacement::like, Replacement::dot, visitor);
+        forEachWithDotIn(dots, replacements, Replacement::searchKey, Replacement::dot, visitor);
     }
 
-    private static <T> void forEachIn(
+    private static <T> void forEachWithDotIn(
             CausalContext dots,
             SortedTree<T> tree,
-            Function<Dot, T> like,
+            Function<Dot, T> searchKey,
             Function<T, Dot> dot,
             Predicate<? super T> visitor) {
-        boolean[] isOver = {tree.isEmpty()};
+        boolean[] isStopped = {tree.isEmpty()};
         dots.forEachRun((replica, first, last) -> {
-            if (!isOver[0]) {
-                tree.forEachFrom(like.apply(new Dot(replica, first)), item -> {
+            if (!isStopped[0]) {
+                tree.forEachFrom(searchKey.apply(new Dot(replica, first)), item -> {
                     Dot at = dot.apply(item);
                     boolean isInside = at.replica() == replica && at.sequence() <= last;
-                    isOver[0] = isInside && !visitor.test(item);
-                    return isInside && !isOver[0];
+                    isStopped[0] = isInside && !visitor.test(item);
+                    return isInside && !isStopped[0];
                 });
             }
         });
@@ -261,13 +261,13 @@ public final class Shard {
     }
 
     @Nullable
-    Replacement replacementBy(Write write) {
-        return replacements.isEmpty() ? null : replacements.find(Replacement.like(write.dot()));
+    Replacement findReplacement(Write write) {
+        return replacements.isEmpty() ? null : replacements.find(Replacement.searchKey(write.dot()));
     }
 
     @Nullable
-    Write write(Dot dot) {
-        return writes.find(Write.like(dot));
+    Write findWrite(Dot dot) {
+        return writes.find(Write.searchKey(dot));
     }
 
     @Override
@@ -279,7 +279,7 @@ public final class Shard {
             return false;
         }
         boolean[] isEqual = {true};
-        writes.forEach(write -> isEqual[0] &= shard.write(write.dot()) != null);
+        writes.forEach(write -> isEqual[0] &= shard.findWrite(write.dot()) != null);
         return isEqual[0];
     }
 
@@ -296,57 +296,57 @@ public final class Shard {
     }
 
     /** A shard in change. */
-    private static final class Editing {
+    private static final class Editor {
         private final Shard before;
         private final Map<Key, DotStore> changed = new TreeMap<>();
         private CausalContext context;
         private SortedTree<Write> writes;
-        private SortedTree<Write> owned;
+        private SortedTree<Write> ownedWrites;
         private SortedTree<Replacement> replacements;
         private long fingerprint;
 
-        Editing(Shard shard) {
+        Editor(Shard shard) {
             this.before = shard;
             this.context = shard.context;
             this.writes = shard.writes;
-            this.owned = shard.owned;
+            this.ownedWrites = shard.ownedWrites;
             this.replacements = shard.replacements;
             this.fingerprint = shard.fingerprint;
         }
 
         void add(Write write) {
-            DotStore store = store(write.key());
-            Write shared = write.under(store.key());
+            DotStore store = currentDotStore(write.key());
+            Write shared = write.withSharedKey(store.key());
             changed.put(store.key(), store.with(shared));
             writes = writes.with(shared);
-            owned = store.key().type().isOwned() ? owned.with(shared) : owned;
+            ownedWrites = store.key().type().isOwned() ? ownedWrites.with(shared) : ownedWrites;
             fingerprint += write.hash();
         }
 
         boolean remove(Write write) {
-            changed.put(write.key(), store(write.key()).without(write));
+            changed.put(write.key(), currentDotStore(write.key()).without(write));
             writes = writes.without(write);
-            owned = write.key().type().isOwned() ? owned.without(write) : owned;
+            ownedWrites = write.key().type().isOwned() ? ownedWrites.without(write) : ownedWrites;
             fingerprint -= write.hash();
             return true;
         }
 
-        boolean forget(Replacement replacement) {
+        boolean dropReplacement(Replacement replacement) {
             replacements = replacements.without(replacement);
             return true;
         }
 
-        private DotStore store(Key key) {
+        private DotStore currentDotStore(Key key) {
             DotStore store = changed.get(key);
             return store == null ? before.key(key) : store;
         }
 
-        Shard joined() {
+        Shard toShard() {
             SortedTree<DotStore> keys = before.keys;
             for (DotStore store : changed.values()) {
                 keys = store.isEmpty() ? keys.without(store) : keys.with(store);
             }
-            return new Shard(context, writes, owned, keys, replacements, fingerprint);
+            return new Shard(context, writes, ownedWrites, keys, replacements, fingerprint);
         }
     }
 }

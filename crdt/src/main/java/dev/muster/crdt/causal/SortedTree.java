@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param <T> type of the items; the order must agree with their identity: of two items that compare as equal one replaces the other
  */
 public final class SortedTree<T> {
-    private static final int MOST = 64;
-    private static final int FEW = MOST / 4;
+    private static final int MAX_WIDTH = 64;
+    private static final int MERGE_THRESHOLD = MAX_WIDTH / 4;
     private static final Object[] NO_ITEMS = {};
     private static final int[] NO_RANKS = {};
 
@@ -85,19 +85,19 @@ public final class SortedTree<T> {
     /** The tree of these items, which are in order and all different; cheaper than to add one after the other. */
     public static <T> SortedTree<T> of(Order<? super T> order, List<T> items) {
         SortedTree<T> tree = empty(order);
-        Node[] level = parts(
-                items.size(), (from, to) -> tree.leaf(items.subList(from, to).toArray()));
+        Node[] level = buildLevel(
+                items.size(), (from, to) -> tree.newLeaf(items.subList(from, to).toArray()));
         while (level.length > 1) {
             Node[] below = level;
-            level = parts(below.length, (from, to) -> tree.inner(Arrays.copyOfRange(below, from, to)));
+            level = buildLevel(below.length, (from, to) -> tree.newInnerNode(Arrays.copyOfRange(below, from, to)));
         }
         return level.length == 0 ? tree : new SortedTree<>(order, level[0]);
     }
 
-    private static Node[] parts(int count, BiFunction<Integer, Integer, Node> part) {
-        Node[] parts = new Node[(count + MOST - 1) / MOST];
-        for (int at = 0; at < parts.length; at++) {
-            parts[at] = part.apply(at * MOST, Math.min(count, (at + 1) * MOST));
+    private static Node[] buildLevel(int count, BiFunction<Integer, Integer, Node> nodeFactory) {
+        Node[] parts = new Node[(count + MAX_WIDTH - 1) / MAX_WIDTH];
+        for (int index = 0; index < parts.length; index++) {
+            parts[index] = nodeFactory.apply(index * MAX_WIDTH, Math.min(count, (index + 1) * MAX_WIDTH));
         }
         return parts;
     }
@@ -114,8 +114,8 @@ public final class SortedTree<T> {
 
     /** The tree with this item, in the place of an equal one if there is. */
     public SortedTree<T> with(T item) {
-        Node grown = inserted(root, item, order.rank(item));
-        return new SortedTree<>(order, grown.width() > MOST ? inner(halves(grown, item)) : grown);
+        Node grown = insert(root, item, order.rank(item));
+        return new SortedTree<>(order, grown.width() > MAX_WIDTH ? newInnerNode(split(grown, item)) : grown);
     }
 
     /** The tree without the item that equals this one. */
@@ -123,7 +123,7 @@ public final class SortedTree<T> {
         if (find(item) == null) {
             return this;
         }
-        Node rest = removed(root, item, order.rank(item));
+        Node rest = remove(root, item, order.rank(item));
         while (rest.children.length == 1) {
             rest = rest.children[0];
         }
@@ -131,15 +131,15 @@ public final class SortedTree<T> {
     }
 
     /** The item that equals this one; null if there is none. */
-    public @Nullable T find(T like) {
+    public @Nullable T find(T probe) {
         Node node = root;
-        int rank = order.rank(like);
+        int rank = order.rank(probe);
         while (true) {
-            int at = search(node, like, rank);
+            int index = search(node, probe, rank);
             if (node.isLeaf()) {
-                return at >= 0 ? item(node, at) : null;
+                return index >= 0 ? itemAt(node, index) : null;
             }
-            node = node.children[childFor(at)];
+            node = node.children[childIndexFor(index)];
         }
     }
 
@@ -149,7 +149,7 @@ public final class SortedTree<T> {
         while (!node.isLeaf()) {
             node = node.children[node.children.length - 1];
         }
-        return node.size == 0 ? null : item(node, node.items.length - 1);
+        return node.size == 0 ? null : itemAt(node, node.items.length - 1);
     }
 
     /** In order. */
@@ -169,21 +169,22 @@ public final class SortedTree<T> {
      * Calls the one visitor with the items that only this tree has, the other with those that only the other has, each in order.
      * Trees that come from each other by some changes share the rest, which is skipped.
      */
-    public void forEachDifference(SortedTree<T> other, Consumer<? super T> onlyHere, Consumer<? super T> onlyThere) {
-        TreeCursor.forEachDifference(root, other.root, order, onlyHere, onlyThere);
+    public void forEachDifference(
+            SortedTree<T> other, Consumer<? super T> onlyInThis, Consumer<? super T> onlyInOther) {
+        TreeCursor.forEachDifference(root, other.root, order, onlyInThis, onlyInOther);
     }
 
     private boolean visit(Node node, @Nullable T first, int rank, Predicate<? super T> visitor) {
-        int at = first == null ? 0 : search(node, first, rank);
+        int index = first == null ? 0 : search(node, first, rank);
         if (node.isLeaf()) {
-            for (int item = at >= 0 ? at : -(at + 1); item < node.items.length; item++) {
-                if (!visitor.test(item(node, item))) {
+            for (int item = index >= 0 ? index : -(index + 1); item < node.items.length; item++) {
+                if (!visitor.test(itemAt(node, item))) {
                     return false;
                 }
             }
             return true;
         }
-        int start = childFor(at);
+        int start = childIndexFor(index);
         for (int child = start; child < node.children.length; child++) {
             if (!visit(node.children[child], child == start ? first : null, rank, visitor)) {
                 return false;
@@ -192,109 +193,109 @@ public final class SortedTree<T> {
         return true;
     }
 
-    private Node inserted(Node node, T item, int rank) {
-        int at = search(node, item, rank);
+    private Node insert(Node node, T item, int rank) {
+        int index = search(node, item, rank);
         if (node.isLeaf()) {
-            int place = at >= 0 ? at : -(at + 1);
-            int count = at >= 0 ? 1 : 0;
+            int position = index >= 0 ? index : -(index + 1);
+            int count = index >= 0 ? 1 : 0;
             return Node.leaf(
-                    replaced(node.items, place, count, new Object[] {item}),
-                    order.isRanked() ? replaced(node.ranks, place, count, new int[] {rank}) : NO_RANKS);
+                    splice(node.items, position, count, new Object[] {item}),
+                    order.isRanked() ? splice(node.ranks, position, count, new int[] {rank}) : NO_RANKS);
         }
-        int child = childFor(at);
-        Node grown = inserted(node.children[child], item, rank);
-        return grown.width() > MOST
-                ? inner(replaced(node.children, child, 1, halves(grown, item)))
+        int child = childIndexFor(index);
+        Node grown = insert(node.children[child], item, rank);
+        return grown.width() > MAX_WIDTH
+                ? newInnerNode(splice(node.children, child, 1, split(grown, item)))
                 : withChild(node, child, grown);
     }
 
     /** Items that come in order leave full nodes behind. */
-    private Node[] halves(Node node, Object inserted) {
+    private Node[] split(Node node, Object inserted) {
         int width = node.width();
         int half = node.items[width - 1] == inserted ? width - 1 : width / 2;
-        return new Node[] {part(node, 0, half), part(node, half, width)};
+        return new Node[] {slice(node, 0, half), slice(node, half, width)};
     }
 
-    private Node removed(Node node, T item, int rank) {
-        int at = search(node, item, rank);
+    private Node remove(Node node, T item, int rank) {
+        int index = search(node, item, rank);
         if (node.isLeaf()) {
             return Node.leaf(
-                    replaced(node.items, at, 1, NO_ITEMS),
-                    order.isRanked() ? replaced(node.ranks, at, 1, NO_RANKS) : NO_RANKS);
+                    splice(node.items, index, 1, NO_ITEMS),
+                    order.isRanked() ? splice(node.ranks, index, 1, NO_RANKS) : NO_RANKS);
         }
-        int child = childFor(at);
-        Node rest = removed(node.children[child], item, rank);
+        int child = childIndexFor(index);
+        Node rest = remove(node.children[child], item, rank);
         if (rest.width() == 0) {
-            Node[] others = replaced(node.children, child, 1, Node.NONE);
-            return others.length == 0 ? Node.EMPTY : inner(others);
+            Node[] others = splice(node.children, child, 1, Node.NONE);
+            return others.length == 0 ? Node.EMPTY : newInnerNode(others);
         }
         int left = child > 0 ? child - 1 : child;
-        if (rest.width() < FEW && left + 1 < node.children.length) {
+        if (rest.width() < MERGE_THRESHOLD && left + 1 < node.children.length) {
             Node before = left == child ? rest : node.children[left];
             Node after = left == child ? node.children[child + 1] : rest;
-            if (before.width() + after.width() <= MOST - FEW) {
-                return inner(replaced(node.children, left, 2, new Node[] {joined(before, after)}));
+            if (before.width() + after.width() <= MAX_WIDTH - MERGE_THRESHOLD) {
+                return newInnerNode(splice(node.children, left, 2, new Node[] {mergeNodes(before, after)}));
             }
         }
         return withChild(node, child, rest);
     }
 
-    private Node inner(Node[] children) {
-        Object[] firsts = new Object[children.length];
+    private Node newInnerNode(Node[] children) {
+        Object[] firstItems = new Object[children.length];
         int[] ranks = order.isRanked() ? new int[children.length] : NO_RANKS;
         int size = 0;
         for (int child = 0; child < children.length; child++) {
-            firsts[child] = children[child].items[0];
+            firstItems[child] = children[child].items[0];
             if (ranks.length > 0) {
                 ranks[child] = children[child].ranks[0];
             }
             size += children[child].size;
         }
-        return new Node(firsts, ranks, children, size);
+        return new Node(firstItems, ranks, children, size);
     }
 
     /** Shares the first items and their ranks with the node, unless the child begins with another item now. */
-    private Node withChild(Node node, int at, Node child) {
-        Object[] firsts = node.items;
+    private Node withChild(Node node, int index, Node child) {
+        Object[] firstItems = node.items;
         int[] ranks = node.ranks;
-        if (firsts[at] != child.items[0]) {
-            firsts = firsts.clone();
-            firsts[at] = child.items[0];
-            ranks = order.isRanked() ? replaced(ranks, at, 1, new int[] {child.ranks[0]}) : ranks;
+        if (firstItems[index] != child.items[0]) {
+            firstItems = firstItems.clone();
+            firstItems[index] = child.items[0];
+            ranks = order.isRanked() ? splice(ranks, index, 1, new int[] {child.ranks[0]}) : ranks;
         }
         Node[] others = node.children.clone();
-        others[at] = child;
-        return new Node(firsts, ranks, others, node.size - node.children[at].size + child.size);
+        others[index] = child;
+        return new Node(firstItems, ranks, others, node.size - node.children[index].size + child.size);
     }
 
-    private Node leaf(Object[] items) {
+    private Node newLeaf(Object[] items) {
         int[] ranks = order.isRanked() ? new int[items.length] : NO_RANKS;
-        for (int at = 0; at < ranks.length; at++) {
-            ranks[at] = order.rank(SortedTree.<T>cast(items[at]));
+        for (int index = 0; index < ranks.length; index++) {
+            ranks[index] = order.rank(SortedTree.<T>cast(items[index]));
         }
         return Node.leaf(items, ranks);
     }
 
-    private Node part(Node node, int from, int to) {
+    private Node slice(Node node, int from, int to) {
         return node.isLeaf()
                 ? Node.leaf(
                         Arrays.copyOfRange(node.items, from, to),
                         order.isRanked() ? Arrays.copyOfRange(node.ranks, from, to) : NO_RANKS)
-                : inner(Arrays.copyOfRange(node.children, from, to));
+                : newInnerNode(Arrays.copyOfRange(node.children, from, to));
     }
 
-    private Node joined(Node left, Node right) {
+    private Node mergeNodes(Node left, Node right) {
         return left.isLeaf()
-                ? Node.leaf(concat(left.items, right.items), replaced(left.ranks, left.ranks.length, 0, right.ranks))
-                : inner(concat(left.children, right.children));
+                ? Node.leaf(concat(left.items, right.items), splice(left.ranks, left.ranks.length, 0, right.ranks))
+                : newInnerNode(concat(left.children, right.children));
     }
 
-    private static int childFor(int found) {
-        return found >= 0 ? found : Math.max(0, -(found + 1) - 1);
+    private static int childIndexFor(int searchResult) {
+        return searchResult >= 0 ? searchResult : Math.max(0, -(searchResult + 1) - 1);
     }
 
     /** Where the item is among those of the node, or the complement of where it would be. */
-    private int search(Node node, T like, int rank) {
+    private int search(Node node, T probe, int rank) {
         int[] ranks = node.ranks;
         int low = 0;
         int high = node.items.length - 1;
@@ -302,7 +303,7 @@ public final class SortedTree<T> {
             int middle = (low + high) >>> 1;
             int found = ranks.length == 0 ? 0 : Integer.compare(ranks[middle], rank);
             if (found == 0) {
-                found = order.compareEqualRanks(item(node, middle), like);
+                found = order.compareEqualRanks(itemAt(node, middle), probe);
             }
             if (found == 0) {
                 return middle;
@@ -316,8 +317,8 @@ public final class SortedTree<T> {
         return -(low + 1);
     }
 
-    private T item(Node node, int at) {
-        return cast(node.items[at]);
+    private T itemAt(Node node, int index) {
+        return cast(node.items[index]);
     }
 
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // only items of this type are put in
@@ -325,22 +326,22 @@ public final class SortedTree<T> {
         return (T) item;
     }
 
-    /** A copy in which the {@code count} elements from {@code at} on are replaced. */
-    private static <E> E[] replaced(E[] array, int at, int count, E[] instead) {
-        E[] copy = Arrays.copyOf(array, array.length - count + instead.length);
-        System.arraycopy(instead, 0, copy, at, instead.length);
-        System.arraycopy(array, at + count, copy, at + instead.length, array.length - at - count);
+    /** A copy in which the {@code count} elements from {@code index} on are replaced. */
+    private static <E> E[] splice(E[] array, int index, int count, E[] replacement) {
+        E[] copy = Arrays.copyOf(array, array.length - count + replacement.length);
+        System.arraycopy(replacement, 0, copy, index, replacement.length);
+        System.arraycopy(array, index + count, copy, index + replacement.length, array.length - index - count);
         return copy;
     }
 
-    private static int[] replaced(int[] array, int at, int count, int[] instead) {
-        int[] copy = Arrays.copyOf(array, array.length - count + instead.length);
-        System.arraycopy(instead, 0, copy, at, instead.length);
-        System.arraycopy(array, at + count, copy, at + instead.length, array.length - at - count);
+    private static int[] splice(int[] array, int index, int count, int[] replacement) {
+        int[] copy = Arrays.copyOf(array, array.length - count + replacement.length);
+        System.arraycopy(replacement, 0, copy, index, replacement.length);
+        System.arraycopy(array, index + count, copy, index + replacement.length, array.length - index - count);
         return copy;
     }
 
     private static <E> E[] concat(E[] left, E[] right) {
-        return replaced(left, left.length, 0, right);
+        return splice(left, left.length, 0, right);
     }
 }

@@ -10,71 +10,71 @@ import org.jspecify.annotations.Nullable;
 /** A walk through a {@link SortedTree} that looks into a node only when it has to. */
 final class TreeCursor {
     /** Nodes and items, the next first. */
-    private final Deque<Object> ahead = new ArrayDeque<>();
+    private final Deque<Object> pending = new ArrayDeque<>();
 
     private TreeCursor(Node root) {
-        ahead.push(root);
+        pending.push(root);
     }
 
     /** Walks through two trees side by side, and skips the nodes that they share. */
     static <T> void forEachDifference(
-            Node one,
-            Node other,
+            Node left,
+            Node right,
             Comparator<? super T> order,
-            Consumer<? super T> onlyHere,
-            Consumer<? super T> onlyThere) {
-        TreeCursor here = new TreeCursor(one);
-        TreeCursor there = new TreeCursor(other);
-        while (!here.isAtEnd() || !there.isAtEnd()) {
-            if (here.next() == there.next()) {
-                here.skip();
-                there.skip();
-            } else if (here.isLargerThan(there)) {
-                here.open();
-            } else if (there.isLargerThan(here)) {
-                there.open();
+            Consumer<? super T> onlyInLeft,
+            Consumer<? super T> onlyInRight) {
+        TreeCursor leftCursor = new TreeCursor(left);
+        TreeCursor rightCursor = new TreeCursor(right);
+        while (!leftCursor.isAtEnd() || !rightCursor.isAtEnd()) {
+            if (leftCursor.peek() == rightCursor.peek()) {
+                leftCursor.skip();
+                rightCursor.skip();
+            } else if (leftCursor.isAtLargerNodeThan(rightCursor)) {
+                leftCursor.expandNode();
+            } else if (rightCursor.isAtLargerNodeThan(leftCursor)) {
+                rightCursor.expandNode();
             } else {
-                int side = here.isAtEnd()
+                int comparison = leftCursor.isAtEnd()
                         ? 1
-                        : there.isAtEnd()
+                        : rightCursor.isAtEnd()
                                 ? -1
                                 : order.compare(
-                                        SortedTree.<T>cast(here.ahead.element()),
-                                        SortedTree.<T>cast(there.ahead.element()));
-                if (side < 0) {
-                    onlyHere.accept(SortedTree.<T>cast(here.skip()));
-                } else if (side > 0) {
-                    onlyThere.accept(SortedTree.<T>cast(there.skip()));
+                                        SortedTree.<T>cast(leftCursor.pending.element()),
+                                        SortedTree.<T>cast(rightCursor.pending.element()));
+                if (comparison < 0) {
+                    onlyInLeft.accept(SortedTree.<T>cast(leftCursor.skip()));
+                } else if (comparison > 0) {
+                    onlyInRight.accept(SortedTree.<T>cast(rightCursor.skip()));
                 } else {
-                    here.skip();
-                    there.skip();
+                    leftCursor.skip();
+                    rightCursor.skip();
                 }
             }
         }
     }
 
     private boolean isAtEnd() {
-        return ahead.isEmpty();
+        return pending.isEmpty();
     }
 
-    private @Nullable Object next() {
-        return ahead.peek();
+    private @Nullable Object peek() {
+        return pending.peek();
     }
 
     private Object skip() {
-        return ahead.pop();
+        return pending.pop();
     }
 
-    private void open() {
-        Node node = (Node) ahead.pop();
+    private void expandNode() {
+        Node node = (Node) pending.pop();
         Object[] below = node.isLeaf() ? node.items() : node.children();
         for (int at = below.length - 1; at >= 0; at--) {
-            ahead.push(below[at]);
+            pending.push(below[at]);
         }
     }
 
-    private boolean isLargerThan(TreeCursor other) {
-        return next() instanceof Node node
-                && (!(other.next() instanceof Node smaller) || node.size() >= smaller.size());
+    private boolean isAtLargerNodeThan(TreeCursor other) {
+        return peek() instanceof Node node
+                && (!(other.peek() instanceof Node smaller) || node.size() >= smaller.size());
     }
 }

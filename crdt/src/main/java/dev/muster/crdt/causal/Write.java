@@ -25,12 +25,12 @@ public final class Write {
         /** The first four bytes. */
         @Override
         public int rank(Write write) {
-            return fourBytes(write.content, 0) ^ Integer.MIN_VALUE;
+            return readPaddedInt(write.content, 0) ^ Integer.MIN_VALUE;
         }
 
         @Override
         public int compareEqualRanks(Write left, Write right) {
-            int byNext = Integer.compareUnsigned(left.next, right.next);
+            int byNext = Integer.compareUnsigned(left.secondFourBytes, right.secondFourBytes);
             return byNext != 0 ? byNext : compare(left, right);
         }
     };
@@ -47,7 +47,7 @@ public final class Write {
      * The second four bytes of the content, which mostly decide where the first are equal, and spare a look at the content. They take no
      * room: objects are as large as multiples of eight.
      */
-    private final int next;
+    private final int secondFourBytes;
 
     /** The array is kept, and must not be changed by anyone. */
     public Write(Dot dot, Key key, byte[] content) {
@@ -55,13 +55,13 @@ public final class Write {
         this.sequence = dot.sequence();
         this.key = key;
         this.content = content;
-        this.next = fourBytes(content, Integer.BYTES);
+        this.secondFourBytes = readPaddedInt(content, Integer.BYTES);
     }
 
-    private static int fourBytes(byte[] content, int from) {
+    private static int readPaddedInt(byte[] content, int from) {
         int bytes = 0;
-        for (int at = from; at < from + Integer.BYTES; at++) {
-            bytes = bytes << Byte.SIZE | (at < content.length ? content[at] & 0xFF : 0);
+        for (int index = from; index < from + Integer.BYTES; index++) {
+            bytes = bytes << Byte.SIZE | (index < content.length ? content[index] & 0xFF : 0);
         }
         return bytes;
     }
@@ -72,18 +72,18 @@ public final class Write {
     }
 
     /** To look for the write with this dot. */
-    static Write like(Dot dot) {
+    static Write searchKey(Dot dot) {
         return new Write(dot, NO_KEY, NO_CONTENT);
     }
 
     /** To look for the first write with this content. */
-    static Write like(byte[] content) {
+    static Write searchKey(byte[] content) {
         return new Write(new Dot(Long.MIN_VALUE, 1), NO_KEY, content);
     }
 
     /** The same write with another instance of its key, so that all writes of a key share one. */
     @SuppressWarnings("ReferenceEquality") // it is about the instance
-    Write under(Key shared) {
+    Write withSharedKey(Key shared) {
         return key == shared ? this : new Write(dot(), shared, content);
     }
 
@@ -112,8 +112,8 @@ public final class Write {
         return key;
     }
 
-    boolean isContentOf(Write other) {
-        return next == other.next && Arrays.equals(content, other.content);
+    boolean hasSameContentAs(Write other) {
+        return secondFourBytes == other.secondFourBytes && Arrays.equals(content, other.content);
     }
 
     /** What was written; not to be changed. */

@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * @param endsCommit whether its commit is whole with it
  * @param prefixes of the keys that a snapshot has; none in the changes that follow it
  */
-record LogRecord(boolean beginsSnapshot, boolean endsCommit, Prefixes prefixes, List<Part> parts) {
+record LogRecord(boolean beginsSnapshot, boolean endsCommit, DurableKeyPrefixes prefixes, List<Part> parts) {
     private static final int VERSION = 1;
     private static final long NO_SENDER = 0;
 
@@ -34,35 +34,35 @@ record LogRecord(boolean beginsSnapshot, boolean endsCommit, Prefixes prefixes, 
         }
     }
 
-    byte[] encoded() {
+    byte[] encode() {
         FrameWriter writer =
-                new FrameWriter(VERSION).varint(beginsSnapshot ? 1 : 0).varint(endsCommit ? 1 : 0);
-        writer.varint(prefixes.all().size());
-        prefixes.all().forEach(writer::string);
-        writer.varint(parts.size());
+                new FrameWriter(VERSION).writeVarint(beginsSnapshot ? 1 : 0).writeVarint(endsCommit ? 1 : 0);
+        writer.writeVarint(prefixes.all().size());
+        prefixes.all().forEach(writer::writeString);
+        writer.writeVarint(parts.size());
         for (Part part : parts) {
-            DeltaFormat.write(writer.varint(part.shard), NO_SENDER, part.change);
+            DeltaFormat.write(writer.writeVarint(part.shard), NO_SENDER, part.change);
             DeltaFormat.write(writer, NO_SENDER, part.seen);
         }
         return writer.toBytes();
     }
 
-    static LogRecord decoded(byte[] bytes) {
+    static LogRecord decode(byte[] bytes) {
         FrameReader reader = new FrameReader(bytes, VERSION);
-        boolean beginsSnapshot = reader.varintAtMost(1) == 1;
-        boolean endsCommit = reader.varintAtMost(1) == 1;
+        boolean beginsSnapshot = reader.readVarintAtMost(1) == 1;
+        boolean endsCommit = reader.readVarintAtMost(1) == 1;
         SortedSet<String> prefixes = new TreeSet<>();
-        for (int left = reader.count(bytes.length, 1); left > 0; left--) {
-            prefixes.add(reader.string(Prefixes.MOST_BYTES));
+        for (int remaining = reader.readCount(bytes.length, 1); remaining > 0; remaining--) {
+            prefixes.add(reader.readString(DurableKeyPrefixes.MAX_PREFIX_BYTES));
         }
         List<Part> parts = new ArrayList<>();
-        for (int left = reader.count(bytes.length, 1); left > 0; left--) {
+        for (int remaining = reader.readCount(bytes.length, 1); remaining > 0; remaining--) {
             parts.add(new Part(
-                    (int) reader.varintAtMost(Key.SHARDS - 1),
+                    (int) reader.readVarintAtMost(Key.SHARDS - 1),
                     DeltaFormat.read(reader, NO_SENDER),
                     DeltaFormat.readContext(reader, NO_SENDER)));
         }
-        reader.end();
-        return new LogRecord(beginsSnapshot, endsCommit, new Prefixes(prefixes), parts);
+        reader.expectEnd();
+        return new LogRecord(beginsSnapshot, endsCommit, new DurableKeyPrefixes(prefixes), parts);
     }
 }

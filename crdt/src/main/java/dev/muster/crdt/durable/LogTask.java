@@ -3,28 +3,28 @@ package dev.muster.crdt.durable;
 /** What a replicator wants done with the log. It wants nothing else until it has heard how that ended. */
 public sealed interface LogTask {
     /** Calls the method of the handler that is for it. */
-    void handledBy(Handler handler);
+    void dispatchTo(Handler handler);
 
     /** Take the fence, and read all. */
     record Open() implements LogTask {
         @Override
-        public void handledBy(Handler handler) {
-            handler.open();
+        public void dispatchTo(Handler handler) {
+            handler.openLog();
         }
     }
 
     /** Store a commit. */
-    record Append(Commit commit) implements LogTask {
+    record Append(LogCommit commit) implements LogTask {
         @Override
-        public void handledBy(Handler handler) {
-            handler.append(commit);
+        public void dispatchTo(Handler handler) {
+            handler.appendToLog(commit);
         }
     }
 
     /** One method for each kind of task. */
     interface Handler {
-        void open();
+        void openLog();
 
-        void append(Commit commit);
+        void appendToLog(LogCommit commit);
     }
 }

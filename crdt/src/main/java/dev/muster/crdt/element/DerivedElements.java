@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /** The elements that {@link Element#of} derives from classes. Thread safe. */
 public final class DerivedElements {
-    private static final ClassValue<Element<?>> OF_CLASS = new ClassValue<>() {
+    private static final ClassValue<Element<?>> CACHE = new ClassValue<>() {
         @Override
         protected Element<?> computeValue(Class<?> type) {
             return derive(type);
@@ -17,7 +17,7 @@ public final class DerivedElements {
     };
 
     /** Marks an element as derived. */
-    private record Decoder<T>(Function<byte[], T> decode) implements Function<byte[], T> {
+    private record DerivedDecoder<T>(Function<byte[], T> decode) implements Function<byte[], T> {
         @Override
         public T apply(byte[] bytes) {
             return decode.apply(bytes);
@@ -28,17 +28,18 @@ public final class DerivedElements {
 
     /** The element for a class, which is derived once. */
     @SuppressWarnings("unchecked") // it was derived from this class
-    public static <T> Element<T> of(Class<T> type) {
-        return (Element<T>) OF_CLASS.get(type);
+    public static <T> Element<T> forClass(Class<T> type) {
+        return (Element<T>) CACHE.get(type);
     }
 
     /** Whether a value may have several encodings, because releases with different components wrote it. */
     public static boolean isDerived(Element<?> element) {
-        return element.decode() instanceof Decoder<?>;
+        return element.decode() instanceof DerivedDecoder<?>;
     }
 
     /** The stored encodings that this release decodes as {@code value}. */
-    public static <T> List<byte[]> encodingsOf(T value, Element<T> element, Consumer<Consumer<byte[]>> forEachStored) {
+    public static <T> List<byte[]> findStoredEncodings(
+            T value, Element<T> element, Consumer<Consumer<byte[]>> forEachStored) {
         List<byte[]> matches = new ArrayList<>();
         forEachStored.accept(bytes -> {
             if (decodesTo(value, element, bytes)) {
@@ -62,6 +63,6 @@ public final class DerivedElements {
                 .orElseThrow(() -> new IllegalStateException("Element.of(" + type.getSimpleName()
                         + ".class) needs dev.muster:muster-runtime, with its META-INF/services, on the class path"))
                 .create(type);
-        return new Element<>(element.encode(), new Decoder<>(element.decode()));
+        return new Element<>(element.encode(), new DerivedDecoder<>(element.decode()));
     }
 }

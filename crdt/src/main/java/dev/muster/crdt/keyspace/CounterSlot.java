@@ -12,43 +12,43 @@ import java.util.function.Consumer;
  * A counter in use. Additions go to a striped sum and become a write of the shard only when they are flushed, so that threads that
  * count do not wait for each other.
  */
-public final class CounterSlot extends Slot {
+public final class CounterSlot extends KeySlot {
     private final long replica;
-    private final Consumer<CounterSlot> dirtied;
-    private final LongAdder added = new LongAdder();
+    private final Consumer<CounterSlot> dirtyQueue;
+    private final LongAdder localSum = new LongAdder();
     private volatile boolean isDirty;
 
     /** As much of the sum as is in the shard; guarded by the shard's lock. */
-    private long flushed;
+    private long flushedSum;
 
     /** The value in the shard without that. */
-    private volatile long rest;
+    private volatile long baseValue;
 
-    public CounterSlot(Key key, Set<Slot> watched, long replica, Consumer<CounterSlot> dirtied) {
-        super(key, watched);
+    public CounterSlot(Key key, Set<KeySlot> watchedSlots, long replica, Consumer<CounterSlot> dirtyQueue) {
+        super(key, watchedSlots);
         this.replica = replica;
-        this.dirtied = dirtied;
+        this.dirtyQueue = dirtyQueue;
     }
 
     public void add(long amount) {
         if (amount != 0) {
-            added.add(amount);
+            localSum.add(amount);
             if (!isDirty) {
-                becomeDirty();
+                markDirty();
             }
-            signal();
+            signalListeners();
         }
     }
 
     /** Only what is queued is seen to be dirty, so that whoever does not queue it can rely on the next flush. */
-    private synchronized void becomeDirty() {
+    private synchronized void markDirty() {
         if (!isDirty) {
-            dirtied.accept(this);
+            dirtyQueue.accept(this);
             isDirty = true;
         }
     }
 
-    private synchronized void becomeClean() {
+    private synchronized void markClean() {
         isDirty = false;
     }
 
@@ -58,24 +58,24 @@ public final class CounterSlot extends Slot {
     }
 
     public long value() {
-        return rest + added.sum();
+        return baseValue + localSum.sum();
     }
 
     /** The delta of what was added since the last time. Called under the shard's lock. */
-    Delta drained(Shard shard) {
-        becomeClean();
-        long sum = added.sum();
-        if (sum == flushed) {
+    Delta drainToDelta(Shard shard) {
+        markClean();
+        long sum = localSum.sum();
+        if (sum == flushedSum) {
             return Delta.EMPTY;
         }
         PNCounter counter = PNCounter.in(shard, key());
-        Delta delta = counter.totalled(replica, counter.total(replica) - flushed + sum);
-        flushed = sum;
+        Delta delta = counter.totalled(replica, counter.total(replica) - flushedSum + sum);
+        flushedSum = sum;
         return delta;
     }
 
     @Override
-    void updated(Shard now) {
-        rest = PNCounter.in(now, key()).value() - flushed;
+    void onShardUpdated(Shard shard) {
+        baseValue = PNCounter.in(shard, key()).value() - flushedSum;
     }
 }

@@ -26,75 +26,75 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeltaFormat {
     /** More than fit into a frame. */
-    private static final int MOST_ITEMS = 240 << 10;
+    private static final int MAX_ITEMS = 240 << 10;
 
     /** The least an interval, a write and a replacement take. */
-    private static final int RUN_BYTES = 3;
+    private static final int MIN_RUN_BYTES = 3;
 
-    private static final int WRITE_BYTES = 4;
-    private static final int REPLACEMENT_BYTES = 3;
+    private static final int MIN_WRITE_BYTES = 4;
+    private static final int MIN_REPLACEMENT_BYTES = 3;
 
     /** Dots above this are refused, so that a next one always exists. */
-    private static final long MOST_SEQUENCE = 1L << 62;
+    private static final long MAX_SEQUENCE = 1L << 62;
 
     private static final Key.Type[] TYPES = Key.Type.values();
 
     private DeltaFormat() {}
 
     public static void write(FrameWriter writer, long sender, Delta delta) {
-        Replicas replicas = Replicas.of(sender, delta.context());
-        replicas.write(writer);
-        writer.varint(delta.writes().size());
-        Dot before = null;
+        ReplicaTable replicaTable = ReplicaTable.of(sender, delta.context());
+        replicaTable.write(writer);
+        writer.writeVarint(delta.writes().size());
+        Dot previous = null;
         Key key = null;
         for (Write write : delta.writes()) {
-            writeDot(writer, replicas, write.dot(), before);
+            writeDot(writer, replicaTable, write.dot(), previous);
             if (write.key().equals(key)) {
-                writer.varint(0);
+                writer.writeVarint(0);
             } else {
                 key = write.key();
-                writer.string(key.name()).varint(key.type().number());
+                writer.writeString(key.name()).writeVarint(key.type().number());
             }
-            writer.bytes(write.content());
-            before = write.dot();
+            writer.writeBytes(write.content());
+            previous = write.dot();
         }
-        writer.varint(delta.replacements().size());
-        before = null;
+        writer.writeVarint(delta.replacements().size());
+        previous = null;
         for (Replacement replacement : delta.replacements()) {
-            writeDot(writer, replicas, replacement.dot(), before);
-            writeRuns(writer, replicas, replacement.replaced());
-            before = replacement.dot();
+            writeDot(writer, replicaTable, replacement.dot(), previous);
+            writeRuns(writer, replicaTable, replacement.replaced());
+            previous = replacement.dot();
         }
-        writeRuns(writer, replicas, delta.dead());
+        writeRuns(writer, replicaTable, delta.dead());
     }
 
     public static Delta read(FrameReader reader, long sender) {
         long[] replicas = readReplicas(reader, sender);
         List<Write> writes = new ArrayList<>();
-        int count = reader.count(MOST_ITEMS, WRITE_BYTES);
-        Dot before = null;
+        int count = reader.readCount(MAX_ITEMS, MIN_WRITE_BYTES);
+        Dot previous = null;
         Key key = null;
         for (int i = 0; i < count; i++) {
-            Dot dot = readDot(reader, replicas, before);
+            Dot dot = readDot(reader, replicas, previous);
             key = readKey(reader, key);
             writes.add(new Write(dot, key, readContent(reader, key.type())));
-            before = dot;
+            previous = dot;
         }
         List<Replacement> replacements = new ArrayList<>();
-        count = reader.count(MOST_ITEMS, REPLACEMENT_BYTES);
-        before = null;
+        count = reader.readCount(MAX_ITEMS, MIN_REPLACEMENT_BYTES);
+        previous = null;
         for (int i = 0; i < count; i++) {
-            Dot dot = readDot(reader, replicas, before);
+            Dot dot = readDot(reader, replicas, previous);
             replacements.add(new Replacement(dot, readRuns(reader, replicas)));
-            before = dot;
+            previous = dot;
         }
         return new Delta(writes, replacements, readRuns(reader, replicas));
     }
 
     public static void write(FrameWriter writer, long sender, CausalContext context) {
-        Replicas replicas = Replicas.of(sender, context);
-        replicas.write(writer);
-        writeRuns(writer, replicas, context);
+        ReplicaTable replicaTable = ReplicaTable.of(sender, context);
+        replicaTable.write(writer);
+        writeRuns(writer, replicaTable, context);
     }
 
     public static CausalContext readContext(FrameReader reader, long sender) {
@@ -102,115 +102,116 @@ public final class DeltaFormat {
     }
 
     /** The sender, in the first place, and the other replicas that a delta or context names, ascending. */
-    private record Replicas(long sender, SortedMap<Long, Integer> others) {
-        static Replicas of(long sender, CausalContext context) {
+    private record ReplicaTable(long sender, SortedMap<Long, Integer> others) {
+        static ReplicaTable of(long sender, CausalContext context) {
             SortedMap<Long, Integer> others = new TreeMap<>();
             context.forEachRun((replica, first, last) -> {
                 if (replica != sender) {
                     others.putIfAbsent(replica, others.size() + 1);
                 }
             });
-            return new Replicas(sender, others);
+            return new ReplicaTable(sender, others);
         }
 
-        int place(long replica) {
+        int indexOf(long replica) {
             return replica == sender ? 0 : others.getOrDefault(replica, -1);
         }
 
         void write(FrameWriter writer) {
-            writer.varint(others.size());
-            others.keySet().forEach(writer::fixed64);
+            writer.writeVarint(others.size());
+            others.keySet().forEach(writer::writeFixed64);
         }
     }
 
     private static long[] readReplicas(FrameReader reader, long sender) {
-        long[] replicas = new long[1 + reader.count(MOST_ITEMS, Long.BYTES)];
+        long[] replicas = new long[1 + reader.readCount(MAX_ITEMS, Long.BYTES)];
         replicas[0] = sender;
         for (int place = 1; place < replicas.length; place++) {
-            replicas[place] = reader.fixed64();
+            replicas[place] = reader.readFixed64();
             if (replicas[place] == sender || (place > 1 && replicas[place] <= replicas[place - 1])) {
-                throw new MalformedFrameException("replicas must be in order, and without the sender");
+                throw new MalformedFrameException(
+                        "Replicas must be in ascending order and must not include the sender");
             }
         }
         return replicas;
     }
 
-    private static void writeDot(FrameWriter writer, Replicas replicas, Dot dot, @Nullable Dot before) {
-        long known = before != null && before.replica() == dot.replica() ? before.sequence() : 0;
-        writer.varint(replicas.place(dot.replica())).varint(dot.sequence() - known);
+    private static void writeDot(FrameWriter writer, ReplicaTable replicaTable, Dot dot, @Nullable Dot previous) {
+        long base = previous != null && previous.replica() == dot.replica() ? previous.sequence() : 0;
+        writer.writeVarint(replicaTable.indexOf(dot.replica())).writeVarint(dot.sequence() - base);
     }
 
     /** Each dot is above the one before, so none comes twice. */
-    private static Dot readDot(FrameReader reader, long[] replicas, @Nullable Dot before) {
-        long replica = replicas[(int) reader.varintAtMost(replicas.length - 1L)];
-        long known = before != null && before.replica() == replica ? before.sequence() : 0;
-        Dot dot = new Dot(replica, sequence(known, reader.varint()));
-        if (before != null && dot.compareTo(before) <= 0) {
-            throw new MalformedFrameException("dots must be in order");
+    private static Dot readDot(FrameReader reader, long[] replicas, @Nullable Dot previous) {
+        long replica = replicas[(int) reader.readVarintAtMost(replicas.length - 1L)];
+        long base = previous != null && previous.replica() == replica ? previous.sequence() : 0;
+        Dot dot = new Dot(replica, addDistance(base, reader.readVarint()));
+        if (previous != null && dot.compareTo(previous) <= 0) {
+            throw new MalformedFrameException("Dots must be in ascending order");
         }
         return dot;
     }
 
-    private static void writeRuns(FrameWriter writer, Replicas replicas, CausalContext context) {
-        writer.varint(context.runCount());
-        long[] before = {-1, 0};
+    private static void writeRuns(FrameWriter writer, ReplicaTable replicaTable, CausalContext context) {
+        writer.writeVarint(context.runCount());
+        long[] previous = {-1, 0};
         context.forEachRun((replica, first, last) -> {
-            int place = replicas.place(replica);
-            long known = before[0] == place ? before[1] : 0;
-            writer.varint(place).varint(first - known).varint(last - first);
-            before[0] = place;
-            before[1] = last;
+            int place = replicaTable.indexOf(replica);
+            long base = previous[0] == place ? previous[1] : 0;
+            writer.writeVarint(place).writeVarint(first - base).writeVarint(last - first);
+            previous[0] = place;
+            previous[1] = last;
         });
     }
 
     private static CausalContext readRuns(FrameReader reader, long[] replicas) {
-        int count = reader.count(MOST_ITEMS, RUN_BYTES);
+        int count = reader.readCount(MAX_ITEMS, MIN_RUN_BYTES);
         CausalContext.Builder runs = new CausalContext.Builder();
-        int before = -1;
-        long known = 0;
+        int previous = -1;
+        long base = 0;
         for (int i = 0; i < count; i++) {
-            int place = (int) reader.varintAtMost(replicas.length - 1L);
-            if (before >= 0 && replicas[place] < replicas[before]) {
-                throw new MalformedFrameException("intervals must be in order");
+            int place = (int) reader.readVarintAtMost(replicas.length - 1L);
+            if (previous >= 0 && replicas[place] < replicas[previous]) {
+                throw new MalformedFrameException("Intervals must be in ascending order");
             }
-            long first = sequence(place == before ? known : 0, reader.varint());
-            known = sequence(first, reader.varint());
-            before = place;
-            runs.add(replicas[place], first, known);
+            long first = addDistance(place == previous ? base : 0, reader.readVarint());
+            base = addDistance(first, reader.readVarint());
+            previous = place;
+            runs.add(replicas[place], first, base);
         }
         return runs.build();
     }
 
-    private static long sequence(long before, long distance) {
-        if (distance < 0 || distance > MOST_SEQUENCE - before || before + distance < 1) {
-            throw new MalformedFrameException("a dot's number must be 1 to 2^62");
+    private static long addDistance(long previous, long distance) {
+        if (distance < 0 || distance > MAX_SEQUENCE - previous || previous + distance < 1) {
+            throw new MalformedFrameException("A dot's sequence number must be 1 to 2^62");
         }
-        return before + distance;
+        return previous + distance;
     }
 
-    private static Key readKey(FrameReader reader, @Nullable Key before) {
-        String name = reader.string(Store.KEY_BYTES);
+    private static Key readKey(FrameReader reader, @Nullable Key previous) {
+        String name = reader.readString(CrdtStore.MAX_KEY_BYTES);
         if (!name.isEmpty()) {
-            return new Key(name, type((int) reader.varintAtMost(Integer.MAX_VALUE)));
+            return new Key(name, typeForNumber((int) reader.readVarintAtMost(Integer.MAX_VALUE)));
         }
-        if (before == null) {
-            throw new MalformedFrameException("the first write must have a key");
+        if (previous == null) {
+            throw new MalformedFrameException("The first write must have a key");
         }
-        return before;
+        return previous;
     }
 
-    private static Key.Type type(int number) {
+    private static Key.Type typeForNumber(int number) {
         for (Key.Type type : TYPES) {
             if (type.number() == number) {
                 return type;
             }
         }
-        throw new MalformedFrameException("unknown type " + number);
+        throw new MalformedFrameException("Unknown key type " + number);
     }
 
     private static byte[] readContent(FrameReader reader, Key.Type type) {
-        byte[] content = reader.bytes(Store.ELEMENT_BYTES + Long.BYTES);
-        boolean isContent = switch (type) {
+        byte[] content = reader.readBytes(CrdtStore.MAX_ELEMENT_BYTES + Long.BYTES);
+        boolean isValid = switch (type) {
             case COUNTER, GROW_ONLY_COUNTER -> PNCounter.isContent(content);
             case BOUNDED_COUNTER -> BoundedCounter.isContent(content);
             case REGISTER -> LWWRegister.isContent(content);
@@ -218,8 +219,8 @@ public final class DeltaFormat {
             case SET, GROW_ONLY_SET, PRESENCE, FLAG, DISABLE_WINS_FLAG, MULTI_REGISTER -> true;
             case MAP -> false;
         };
-        if (!isContent) {
-            throw new MalformedFrameException("no content of a " + type);
+        if (!isValid) {
+            throw new MalformedFrameException("Invalid content for a key of type " + type);
         }
         return content;
     }

@@ -8,17 +8,17 @@ import java.util.function.Function;
 /** The shards of one node, as the replicator sees them: a list in simulation, the handles' store in a node. */
 public interface Keyspace {
     /** The shard as it is now. */
-    Shard shard(int number);
+    Shard shard(int shardNumber);
 
     /** Joins received data into a shard. */
-    void join(int number, Delta delta);
+    void join(int shardNumber, Delta delta);
 
     /** Joins a delta that this node writes, made for the shard as it is at that moment. */
-    void write(int number, Function<Shard, Delta> deltaFor);
+    void write(int shardNumber, Function<Shard, Delta> mutator);
 
     /** Drops the replacements that lie within these dots: nobody needs to be told of them any more. */
-    void forget(int number, CausalContext dots);
+    void dropReplacements(int shardNumber, CausalContext dots);
 
     /** This node has been level with all members about departed replicas; these are they. Called again when there are others. */
-    void settled(Settled settled);
+    void setSettledReplicas(SettledReplicas settled);
 }

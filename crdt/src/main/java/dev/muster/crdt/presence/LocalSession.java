@@ -5,8 +5,8 @@ import java.util.Map;
 
 /** A session of this node. */
 final class LocalSession implements Presence.Session {
-    private final Topic topic;
-    private final Alarms alarms;
+    private final PresenceTopic topic;
+    private final PresenceTimers timers;
 
     /** Guarded by this. */
     private PresenceElement element;
@@ -14,27 +14,27 @@ final class LocalSession implements Presence.Session {
     /** Guarded by this. */
     private boolean isClosed;
 
-    private volatile long renewedNanos;
+    private volatile long lastRenewedNanos;
 
-    LocalSession(Topic topic, Alarms alarms, PresenceElement element) {
+    LocalSession(PresenceTopic topic, PresenceTimers timers, PresenceElement element) {
         this.topic = topic;
-        this.alarms = alarms;
+        this.timers = timers;
         this.element = element;
-        this.renewedNanos = alarms.nowNanos();
+        this.lastRenewedNanos = timers.nowNanos();
     }
 
-    synchronized void appear() {
-        topic.write(element.id(), element.encoded());
+    synchronized void publish() {
+        topic.writeSession(element.sessionId(), element.encode());
     }
 
     /**
      * Closes the session once it was not renewed for so long. A renewal only notes the time, which is looked at when the lease
      * would have ended without it, so renewing often costs nothing.
      */
-    void endUnlessRenewedFor(long leaseNanos) {
-        long endNanos = renewedNanos + leaseNanos;
-        if (alarms.nowNanos() < endNanos) {
-            alarms.set(endNanos, () -> endUnlessRenewedFor(leaseNanos));
+    void enforceLease(long leaseNanos) {
+        long expiryNanos = lastRenewedNanos + leaseNanos;
+        if (timers.nowNanos() < expiryNanos) {
+            timers.schedule(expiryNanos, () -> enforceLease(leaseNanos));
         } else {
             close();
         }
@@ -53,13 +53,13 @@ final class LocalSession implements Presence.Session {
         Presence.Entry old = element.entry();
         PresenceElement next = new PresenceElement(
                 new Presence.Entry(old.key(), old.session(), old.node(), metadata), element.version() + 1);
-        topic.write(next.id(), next.encoded());
+        topic.writeSession(next.sessionId(), next.encode());
         element = next;
     }
 
     @Override
     public synchronized boolean renew() {
-        renewedNanos = alarms.nowNanos();
+        lastRenewedNanos = timers.nowNanos();
         return !isClosed;
     }
 
@@ -67,7 +67,7 @@ final class LocalSession implements Presence.Session {
     public synchronized void close() {
         if (!isClosed) {
             isClosed = true;
-            topic.remove(element.id());
+            topic.removeSession(element.sessionId());
         }
     }
 }

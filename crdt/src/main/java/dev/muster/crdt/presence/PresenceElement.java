@@ -1,7 +1,7 @@
 package dev.muster.crdt.presence;
 
 import dev.muster.crdt.Presence;
-import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
@@ -20,41 +20,44 @@ import java.util.TreeMap;
  */
 record PresenceElement(Presence.Entry entry, long version) {
     private static final int WIRE_VERSION = 1;
-    private static final int MOST_METADATA = 1 << 10;
+    private static final int MAX_METADATA_ENTRIES = 1 << 10;
 
-    private static final NodeId NOBODY = new NodeId("nobody", 1, 0);
+    private static final NodeId PLACEHOLDER_NODE = new NodeId("nobody", 1, 0);
 
     /** Whose session, and which. */
-    record Id(NodeId node, String session) implements Comparable<Id> {
-        byte[] prefix() {
-            return new FrameWriter(WIRE_VERSION).node(node).string(session).toBytes();
+    record SessionId(NodeId node, String session) implements Comparable<SessionId> {
+        byte[] encodedPrefix() {
+            return new FrameWriter(WIRE_VERSION)
+                    .writeNode(node)
+                    .writeString(session)
+                    .toBytes();
         }
 
         @Override
-        public int compareTo(Id other) {
+        public int compareTo(SessionId other) {
             int byNode = node.compareTo(other.node);
             return byNode != 0 ? byNode : session.compareTo(other.session);
         }
     }
 
     /** Before all sessions of this key. */
-    static PresenceElement first(String key) {
-        return new PresenceElement(new Presence.Entry(key, "", NOBODY, Map.of()), 0);
+    static PresenceElement lowerBoundFor(String key) {
+        return new PresenceElement(new Presence.Entry(key, "", PLACEHOLDER_NODE, Map.of()), 0);
     }
 
-    Id id() {
-        return new Id(entry.node(), entry.session());
+    SessionId sessionId() {
+        return new SessionId(entry.node(), entry.session());
     }
 
-    static byte[] prefix(NodeId node) {
-        return new FrameWriter(WIRE_VERSION).node(node).toBytes();
+    static byte[] encodedPrefixOf(NodeId node) {
+        return new FrameWriter(WIRE_VERSION).writeNode(node).toBytes();
     }
 
-    byte[] encoded() {
+    byte[] encode() {
         int count = entry.metadata().size();
-        if (count > MOST_METADATA) {
+        if (count > MAX_METADATA_ENTRIES) {
             throw new IllegalArgumentException(
-                    "metadata must have at most " + MOST_METADATA + " entries, had " + count);
+                    "metadata must have at most " + MAX_METADATA_ENTRIES + " entries, had " + count);
         }
         Unicode.requireWellFormed("a presence key", entry.key());
         entry.metadata().forEach((name, value) -> {
@@ -62,25 +65,26 @@ record PresenceElement(Presence.Entry entry, long version) {
             Unicode.requireWellFormed("presence metadata", value);
         });
         FrameWriter writer = new FrameWriter(WIRE_VERSION);
-        writer.node(entry.node());
-        writer.string(entry.session()).varint(version).string(entry.key());
-        writer.varint(count);
-        entry.metadata().forEach((name, value) -> writer.string(name).string(value));
-        return Store.requireElement(entry.key(), writer.toBytes());
+        writer.writeNode(entry.node());
+        writer.writeString(entry.session()).writeVarint(version).writeString(entry.key());
+        writer.writeVarint(count);
+        entry.metadata().forEach((name, value) -> writer.writeString(name).writeString(value));
+        return CrdtStore.requireValidElement(entry.key(), writer.toBytes());
     }
 
     /** Empty if the bytes are none of ours. */
-    static Optional<PresenceElement> decoded(byte[] bytes) {
+    static Optional<PresenceElement> decode(byte[] bytes) {
         try {
             FrameReader reader = new FrameReader(bytes, WIRE_VERSION);
-            NodeId node = reader.node();
-            String session = reader.string(Store.KEY_BYTES);
-            long version = reader.varint();
-            String key = reader.string(Store.KEY_BYTES);
+            NodeId node = reader.readNode();
+            String session = reader.readString(CrdtStore.MAX_KEY_BYTES);
+            long version = reader.readVarint();
+            String key = reader.readString(CrdtStore.MAX_KEY_BYTES);
             Map<String, String> metadata = new TreeMap<>();
-            int count = reader.count(MOST_METADATA, 2);
+            int count = reader.readCount(MAX_METADATA_ENTRIES, 2);
             for (int i = 0; i < count; i++) {
-                metadata.put(reader.string(Store.ELEMENT_BYTES), reader.string(Store.ELEMENT_BYTES));
+                metadata.put(
+                        reader.readString(CrdtStore.MAX_ELEMENT_BYTES), reader.readString(CrdtStore.MAX_ELEMENT_BYTES));
             }
             return Optional.of(new PresenceElement(new Presence.Entry(key, session, node, metadata), version));
         } catch (MalformedFrameException | IllegalArgumentException malformed) {

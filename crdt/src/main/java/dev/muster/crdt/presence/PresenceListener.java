@@ -24,72 +24,75 @@ final class PresenceListener implements Runnable {
     private static final Comparator<Entry> ORDER =
             Comparator.comparing(Entry::key).thenComparing(Entry::session);
 
-    private final Topic topic;
+    private final PresenceTopic topic;
     private final long graceNanos;
     private final Consumer<Diff> listener;
-    private boolean isWelcomed;
-    private PresenceState told;
+    private boolean hasDeliveredInitialDiff;
+    private PresenceState lastDelivered;
 
     /** Sessions that have left and that the listener was not told of yet, each with when it has to be. */
-    private Map<PresenceElement.Id, Lingering> lingering = new TreeMap<>();
+    private Map<PresenceElement.SessionId, PendingLeave> pendingLeaves = new TreeMap<>();
 
-    private record Lingering(PresenceElement session, long untilNanos) {}
+    private record PendingLeave(PresenceElement session, long graceEndNanos) {}
 
-    PresenceListener(Topic topic, long graceNanos, Consumer<Diff> listener) {
+    PresenceListener(PresenceTopic topic, long graceNanos, Consumer<Diff> listener) {
         this.topic = topic;
         this.graceNanos = graceNanos;
         this.listener = listener;
-        this.told = topic.nobody();
+        this.lastDelivered = topic.emptyState();
     }
 
     @Override
     public void run() {
-        Alarms alarms = topic.topics().alarms();
-        Changes changes = new Changes(topic.state(), alarms.nowNanos());
-        Diff diff = changes.diff();
-        if (!isWelcomed || !diff.isEmpty()) {
+        PresenceTimers timers = topic.topics().timers();
+        DiffBuilder builder = new DiffBuilder(topic.currentState(), timers.nowNanos());
+        Diff diff = builder.buildDiff();
+        if (!hasDeliveredInitialDiff || !diff.isEmpty()) {
             // If this throws, the listener has not taken the diff, and the next one starts from the same state.
             listener.accept(diff);
         }
-        isWelcomed = true;
-        told = changes.now;
-        lingering = changes.missing;
-        if (changes.hasNewlyMissing()) {
-            alarms.set(changes.untilNanos, topic::signal);
+        hasDeliveredInitialDiff = true;
+        lastDelivered = builder.current;
+        pendingLeaves = builder.nextPendingLeaves;
+        if (builder.hasNewPendingLeaves()) {
+            timers.schedule(builder.graceEndNanos, topic::signalListeners);
         }
     }
 
     /** From what the listener was told to what is now. */
-    private final class Changes {
-        private final PresenceState now;
+    private final class DiffBuilder {
+        private final PresenceState current;
         private final long nowNanos;
-        private final long untilNanos;
-        private final Map<PresenceElement.Id, Lingering> missing = new TreeMap<>(lingering);
-        private final List<PresenceElement> come = new ArrayList<>();
+        private final long graceEndNanos;
+        private final Map<PresenceElement.SessionId, PendingLeave> nextPendingLeaves = new TreeMap<>(pendingLeaves);
+        private final List<PresenceElement> appeared = new ArrayList<>();
         private final List<Change> joined = new ArrayList<>();
         private final List<Change> left = new ArrayList<>();
 
-        Changes(PresenceState now, long nowNanos) {
-            this.now = now;
+        DiffBuilder(PresenceState current, long nowNanos) {
+            this.current = current;
             this.nowNanos = nowNanos;
-            this.untilNanos = nowNanos + graceNanos;
-            told.forEachDifference(now, gone -> missing.put(gone.id(), new Lingering(gone, untilNanos)), come::add);
+            this.graceEndNanos = nowNanos + graceNanos;
+            lastDelivered.forEachDifference(
+                    current,
+                    gone -> nextPendingLeaves.put(gone.sessionId(), new PendingLeave(gone, graceEndNanos)),
+                    appeared::add);
         }
 
-        Diff diff() {
-            come.removeIf(this::wasKnown);
-            Set<String> returned = returned();
-            come.forEach(element -> joined.add(new Change(
-                    element.entry(), returned.contains(element.entry().key()) ? Cause.RETURNED : Cause.JOINED)));
-            missing.values().removeIf(lingering -> hasLeft(lingering, returned));
+        Diff buildDiff() {
+            appeared.removeIf(this::reconcileIfKnown);
+            Set<String> returnedKeys = findReturnedKeys();
+            appeared.forEach(element -> joined.add(new Change(
+                    element.entry(), returnedKeys.contains(element.entry().key()) ? Cause.RETURNED : Cause.JOINED)));
+            nextPendingLeaves.values().removeIf(pendingLeave -> reportLeaveIfDue(pendingLeave, returnedKeys));
             joined.sort(Comparator.comparing(Change::entry, ORDER));
             left.sort(Comparator.comparing(Change::entry, ORDER));
             return new Diff(joined, left);
         }
 
         /** Another version of a session, or one whose node was hidden for less than the grace. */
-        private boolean wasKnown(PresenceElement element) {
-            Lingering old = missing.remove(element.id());
+        private boolean reconcileIfKnown(PresenceElement element) {
+            PendingLeave old = nextPendingLeaves.remove(element.sessionId());
             if (old != null && !old.session.equals(element)) {
                 left.add(new Change(old.session.entry(), Cause.UPDATED));
                 joined.add(new Change(element.entry(), Cause.UPDATED));
@@ -98,36 +101,40 @@ final class PresenceListener implements Runnable {
         }
 
         /** The keys that have a new session in the place of one that the listener still takes for present. */
-        private Set<String> returned() {
+        private Set<String> findReturnedKeys() {
             Set<String> keys = new TreeSet<>();
-            if (graceNanos > 0 && !come.isEmpty()) {
-                missing.values()
-                        .forEach(lingering -> keys.add(lingering.session.entry().key()));
+            if (graceNanos > 0 && !appeared.isEmpty()) {
+                nextPendingLeaves
+                        .values()
+                        .forEach(pendingLeave ->
+                                keys.add(pendingLeave.session.entry().key()));
                 Set<String> newKeys = new TreeSet<>();
-                come.forEach(element -> newKeys.add(element.entry().key()));
+                appeared.forEach(element -> newKeys.add(element.entry().key()));
                 keys.retainAll(newKeys);
             }
             return keys;
         }
 
-        private boolean hasLeft(Lingering lingering, Set<String> returned) {
-            Entry entry = lingering.session.entry();
-            boolean hasLeft = now.hasKey(entry.key()) || nowNanos >= lingering.untilNanos;
+        private boolean reportLeaveIfDue(PendingLeave pendingLeave, Set<String> returnedKeys) {
+            Entry entry = pendingLeave.session.entry();
+            boolean hasLeft = current.hasKey(entry.key()) || nowNanos >= pendingLeave.graceEndNanos;
             if (hasLeft) {
-                left.add(new Change(entry, returned.contains(entry.key()) ? Cause.RETURNED : cause(entry.node())));
+                left.add(new Change(
+                        entry, returnedKeys.contains(entry.key()) ? Cause.RETURNED : leaveCauseFor(entry.node())));
             }
             return hasLeft;
         }
 
-        private Cause cause(NodeId node) {
-            if (now.shows(node)) {
+        private Cause leaveCauseFor(NodeId node) {
+            if (current.isNodeVisible(node)) {
                 return Cause.LEFT;
             }
-            return topic.topics().isGone(node) ? Cause.NODE_GONE : Cause.NODE_SILENT;
+            return topic.topics().hasDeparted(node) ? Cause.NODE_GONE : Cause.NODE_SILENT;
         }
 
-        boolean hasNewlyMissing() {
-            return missing.values().stream().anyMatch(lingering -> lingering.untilNanos == untilNanos);
+        boolean hasNewPendingLeaves() {
+            return nextPendingLeaves.values().stream()
+                    .anyMatch(pendingLeave -> pendingLeave.graceEndNanos == graceEndNanos);
         }
     }
 }

@@ -29,76 +29,77 @@ final class PresenceState {
         return bySession != 0 ? bySession : Long.compare(left.version(), right.version());
     };
 
-    private final DotStore written;
-    private final Set<NodeId> nodes;
+    private final DotStore writes;
+    private final Set<NodeId> visibleNodes;
     private final SortedTree<PresenceElement> sessions;
-    private final int keys;
+    private final int keyCount;
 
-    private PresenceState(DotStore written, Set<NodeId> nodes, SortedTree<PresenceElement> sessions, int keys) {
-        this.written = written;
-        this.nodes = nodes;
+    private PresenceState(
+            DotStore writes, Set<NodeId> visibleNodes, SortedTree<PresenceElement> sessions, int keyCount) {
+        this.writes = writes;
+        this.visibleNodes = visibleNodes;
         this.sessions = sessions;
-        this.keys = keys;
+        this.keyCount = keyCount;
     }
 
     /** Nobody is there. */
-    static PresenceState none(Key topic) {
+    static PresenceState empty(Key topic) {
         return new PresenceState(DotStore.empty(topic), Collections.emptySet(), SortedTree.empty(ORDER), 0);
     }
 
     /** The state after these writes, with the sessions of these nodes shown. */
-    PresenceState after(DotStore nowWritten, Set<NodeId> nowShown) {
-        if (nowWritten == written && nowShown == nodes) {
+    PresenceState updatedTo(DotStore newWrites, Set<NodeId> newVisibleNodes) {
+        if (newWrites == writes && newVisibleNodes == visibleNodes) {
             return this;
         }
         if (sessions.isEmpty()) {
-            return of(nowWritten, nowShown);
+            return buildFromScratch(newWrites, newVisibleNodes);
         }
-        List<PresenceElement> gone = new ArrayList<>();
-        List<PresenceElement> come = new ArrayList<>();
-        written.forEachDifference(
-                nowWritten, write -> decode(write.content(), gone), write -> decode(write.content(), come));
-        come.removeIf(element -> !nowShown.contains(element.entry().node()));
-        forEachNodeOnlyIn(nodes, nowShown, node -> decodeAll(written, node, gone));
-        forEachNodeOnlyIn(nowShown, nodes, node -> decodeAll(nowWritten, node, come));
-        Editing editing = new Editing(this);
-        gone.forEach(editing::remove);
-        come.forEach(editing::add);
-        return new PresenceState(nowWritten, nowShown, editing.sessions, editing.keys);
+        List<PresenceElement> removed = new ArrayList<>();
+        List<PresenceElement> added = new ArrayList<>();
+        writes.forEachDifference(
+                newWrites, write -> decodeInto(write.content(), removed), write -> decodeInto(write.content(), added));
+        added.removeIf(element -> !newVisibleNodes.contains(element.entry().node()));
+        forEachNodeOnlyIn(visibleNodes, newVisibleNodes, node -> decodeSessionsOf(writes, node, removed));
+        forEachNodeOnlyIn(newVisibleNodes, visibleNodes, node -> decodeSessionsOf(newWrites, node, added));
+        Editor editor = new Editor(this);
+        removed.forEach(editor::remove);
+        added.forEach(editor::add);
+        return new PresenceState(newWrites, newVisibleNodes, editor.sessions, editor.keyCount);
     }
 
     /** The same as adding them one after the other, for less. */
-    private static PresenceState of(DotStore written, Set<NodeId> nodes) {
+    private static PresenceState buildFromScratch(DotStore writes, Set<NodeId> visibleNodes) {
         List<PresenceElement> inOrder = new ArrayList<>();
-        nodes.forEach(node -> decodeAll(written, node, inOrder));
+        visibleNodes.forEach(node -> decodeSessionsOf(writes, node, inOrder));
         inOrder.sort(ORDER);
         List<PresenceElement> newest = new ArrayList<>(inOrder.size());
-        int keys = 0;
-        PresenceElement last = PresenceElement.first("");
+        int keyCount = 0;
+        PresenceElement last = PresenceElement.lowerBoundFor("");
         for (PresenceElement element : inOrder) {
-            if (element.id().equals(last.id())) {
+            if (element.sessionId().equals(last.sessionId())) {
                 newest.remove(newest.size() - 1);
             } else if (!element.entry().key().equals(last.entry().key())) {
-                keys++;
+                keyCount++;
             }
             newest.add(element);
             last = element;
         }
-        return new PresenceState(written, nodes, SortedTree.of(ORDER, newest), keys);
+        return new PresenceState(writes, visibleNodes, SortedTree.of(ORDER, newest), keyCount);
     }
 
-    private static void forEachNodeOnlyIn(Set<NodeId> here, Set<NodeId> there, Consumer<NodeId> visitor) {
-        Set<NodeId> only = new TreeSet<>(here);
-        only.removeAll(there);
+    private static void forEachNodeOnlyIn(Set<NodeId> nodes, Set<NodeId> excluded, Consumer<NodeId> visitor) {
+        Set<NodeId> only = new TreeSet<>(nodes);
+        only.removeAll(excluded);
         only.forEach(visitor);
     }
 
-    private static void decodeAll(DotStore from, NodeId node, List<PresenceElement> into) {
-        from.forEachStartingWith(PresenceElement.prefix(node), write -> decode(write.content(), into));
+    private static void decodeSessionsOf(DotStore from, NodeId node, List<PresenceElement> into) {
+        from.forEachStartingWith(PresenceElement.encodedPrefixOf(node), write -> decodeInto(write.content(), into));
     }
 
-    private static void decode(byte[] element, List<PresenceElement> into) {
-        PresenceElement.decoded(element).ifPresent(into::add);
+    private static void decodeInto(byte[] element, List<PresenceElement> into) {
+        PresenceElement.decode(element).ifPresent(into::add);
     }
 
     /** All of them. */
@@ -111,7 +112,7 @@ final class PresenceState {
     /** Those of one key. */
     List<Entry> entries(String key) {
         List<Entry> entries = new ArrayList<>();
-        sessions.forEachFrom(PresenceElement.first(key), element -> {
+        sessions.forEachFrom(PresenceElement.lowerBoundFor(key), element -> {
             boolean isOfKey = element.entry().key().equals(key);
             if (isOfKey) {
                 entries.add(element.entry());
@@ -123,35 +124,36 @@ final class PresenceState {
 
     /** How many there are. */
     Count count() {
-        return new Count(keys, sessions.size());
+        return new Count(keyCount, sessions.size());
     }
 
     boolean hasKey(String key) {
         return hasKey(sessions, key);
     }
 
-    boolean shows(NodeId node) {
-        return nodes.contains(node);
+    boolean isNodeVisible(NodeId node) {
+        return visibleNodes.contains(node);
     }
 
     /** Calls the one visitor with the versions of sessions that only this has, the other with those only the other has. */
     void forEachDifference(
-            PresenceState other, Consumer<PresenceElement> onlyHere, Consumer<PresenceElement> onlyThere) {
-        sessions.forEachDifference(other.sessions, onlyHere, onlyThere);
+            PresenceState other, Consumer<PresenceElement> onlyInThis, Consumer<PresenceElement> onlyInOther) {
+        sessions.forEachDifference(other.sessions, onlyInThis, onlyInOther);
     }
 
     private static boolean hasKey(SortedTree<PresenceElement> sessions, String key) {
-        PresenceElement next = next(sessions, PresenceElement.first(key));
+        PresenceElement next = ceiling(sessions, PresenceElement.lowerBoundFor(key));
         return next != null && next.entry().key().equals(key);
     }
 
     /** The session in whatever version it has there. */
-    private static @Nullable PresenceElement like(SortedTree<PresenceElement> sessions, PresenceElement session) {
-        PresenceElement next = next(sessions, new PresenceElement(session.entry(), 0));
-        return next != null && next.id().equals(session.id()) ? next : null;
+    private static @Nullable PresenceElement findAnyVersion(
+            SortedTree<PresenceElement> sessions, PresenceElement session) {
+        PresenceElement next = ceiling(sessions, new PresenceElement(session.entry(), 0));
+        return next != null && next.sessionId().equals(session.sessionId()) ? next : null;
     }
 
-    private static @Nullable PresenceElement next(SortedTree<PresenceElement> sessions, PresenceElement from) {
+    private static @Nullable PresenceElement ceiling(SortedTree<PresenceElement> sessions, PresenceElement from) {
         PresenceElement[] next = {null};
         sessions.forEachFrom(from, element -> {
             next[0] = element;
@@ -161,31 +163,31 @@ final class PresenceState {
     }
 
     /** A presence state that is being built. */
-    private static final class Editing {
+    private static final class Editor {
         private SortedTree<PresenceElement> sessions;
-        private int keys;
+        private int keyCount;
 
-        Editing(PresenceState before) {
+        Editor(PresenceState before) {
             this.sessions = before.sessions;
-            this.keys = before.keys;
+            this.keyCount = before.keyCount;
         }
 
         void remove(PresenceElement element) {
             SortedTree<PresenceElement> rest = sessions.without(element);
             if (rest != sessions) {
                 sessions = rest;
-                keys -= hasKey(sessions, element.entry().key()) ? 0 : 1;
+                keyCount -= hasKey(sessions, element.entry().key()) ? 0 : 1;
             }
         }
 
         /** Unless a newer version is there: one may be on its way while the older is still in force. */
         void add(PresenceElement element) {
-            PresenceElement held = like(sessions, element);
-            if (held == null) {
-                keys += hasKey(sessions, element.entry().key()) ? 0 : 1;
+            PresenceElement existing = findAnyVersion(sessions, element);
+            if (existing == null) {
+                keyCount += hasKey(sessions, element.entry().key()) ? 0 : 1;
                 sessions = sessions.with(element);
-            } else if (held.version() < element.version()) {
-                sessions = sessions.without(held).with(element);
+            } else if (existing.version() < element.version()) {
+                sessions = sessions.without(existing).with(element);
             }
         }
     }

@@ -10,4 +10,5 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  * @param to uid of the incarnation it is for; another one at the same address drops it
  * @param message what is said
  */
-public record Envelope(long from, long to, Message message) implements ReplicatorActor.Command, DeadLetterSuppression {}
+public record Envelope(long from, long to, ReplicationMessage message)
+        implements ReplicatorActor.Command, DeadLetterSuppression {}

@@ -10,27 +10,30 @@ import java.util.function.Supplier;
 
 /** Looks up what members can do. Pekko's view, which has their roles, may lag behind the events. Not thread safe: an actor owns it. */
 public final class MemberRoles {
-    private final Supplier<Map<NodeId, Set<String>>> view;
-    private final Map<NodeId, Abilities> known = new HashMap<>();
-    private boolean areMissing;
+    private final Supplier<Map<NodeId, Set<String>>> rolesSupplier;
+    private final Map<NodeId, MemberCapabilities> cache = new HashMap<>();
+    private boolean hasUnknownRoles;
 
     /** The view gives the roles of those who are members now. */
-    public MemberRoles(Supplier<Map<NodeId, Set<String>>> view) {
-        this.view = view;
+    public MemberRoles(Supplier<Map<NodeId, Set<String>>> rolesSupplier) {
+        this.rolesSupplier = rolesSupplier;
     }
 
-    SortedMap<NodeId, Abilities> of(Set<NodeId> members) {
-        view.get().forEach((node, roles) -> known.computeIfAbsent(node, added -> Abilities.of(roles)));
-        known.keySet().retainAll(members);
-        areMissing = known.size() < members.size();
-        SortedMap<NodeId, Abilities> all = new TreeMap<>();
-        members.forEach(node -> all.put(node, known.getOrDefault(node, Abilities.PRESUMED)));
+    SortedMap<NodeId, MemberCapabilities> capabilitiesOf(Set<NodeId> members) {
+        rolesSupplier
+                .get()
+                .forEach((node, roles) -> cache.computeIfAbsent(node, added -> MemberCapabilities.fromRoles(roles)));
+        cache.keySet().retainAll(members);
+        hasUnknownRoles = cache.size() < members.size();
+        SortedMap<NodeId, MemberCapabilities> all = new TreeMap<>();
+        members.forEach(node -> all.put(node, cache.getOrDefault(node, MemberCapabilities.PRESUMED)));
         return all;
     }
 
     /** Whether some were presumed the last time, and the view has them now. */
-    boolean haveArrived(Set<NodeId> members) {
-        return areMissing
-                && view.get().keySet().stream().anyMatch(node -> members.contains(node) && !known.containsKey(node));
+    boolean haveMissingRolesArrived(Set<NodeId> members) {
+        return hasUnknownRoles
+                && rolesSupplier.get().keySet().stream()
+                        .anyMatch(node -> members.contains(node) && !cache.containsKey(node));
     }
 }

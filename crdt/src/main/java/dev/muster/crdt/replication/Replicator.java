@@ -7,9 +7,9 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.durable.Commit;
+import dev.muster.crdt.durable.LogCommit;
 import dev.muster.crdt.durable.LogTask;
-import dev.muster.crdt.durable.StoredState;
+import dev.muster.crdt.durable.ReplayedLog;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Pure;
@@ -25,327 +25,327 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Keeps the shards of this node equal to those of its neighbours.
+ * Keeps the shards of this node equal to those of its neighbors.
  *
  * <p>Each node sends what it wrote to its peers, until acknowledged. What is owed to one is remembered as a set of
  * dots; the data is taken from the shard when it is sent, so what was replaced meanwhile never travels. Where not all members
- * are peers (see {@link Overlay}), a node passes on what it receives, but not back (BP in Enes et al. 2019), nor what it knew
- * already (RR). A peer that missed something finds out by {@link Comparison}.
+ * are peers (see {@link PeerOverlay}), a node passes on what it receives, but not back (BP in Enes et al. 2019), nor what it knew
+ * already (RR). A peer that missed something finds out by {@link CrdtAntiEntropy}.
  *
  * <p>Not thread safe: an actor owns it.
  */
 @Pure
 public final class Replicator {
     /** A message exceeds this by one write with what it replaced at most, so it fits into a frame. */
-    static final int MESSAGE_BYTES = 128 << 10;
+    static final int TARGET_MESSAGE_BYTES = 128 << 10;
 
     private static final int RUN_BYTES = 16;
     private static final int WINDOW_BYTES = 1 << 20;
-    private static final int MOST_DOUBLINGS = 3;
+    private static final int MAX_BACKOFF_DOUBLINGS = 3;
 
     private final NodeId self;
     private final Keyspace keyspace;
     private final long bufferBytes;
     private final long retransmitNanos;
-    private final Comparison comparison;
-    private final GarbageCollection garbageCollection;
-    private final Requests requests;
-    private final Rights rights;
-    private final Sessions sessions;
-    private final Storing storing;
-    private final TreeMap<NodeId, Neighbour> neighbours = new TreeMap<>();
+    private final CrdtAntiEntropy antiEntropy;
+    private final CrdtGarbageCollector garbageCollector;
+    private final QuorumRequests quorumRequests;
+    private final BoundedCounterRights rights;
+    private final SessionCatchUps sessionCatchUps;
+    private final DurableKeyWriter durableWriter;
+    private final TreeMap<NodeId, Neighbor> neighbors = new TreeMap<>();
 
-    private List<Neighbour> peers = List.of();
-    private SortedMap<NodeId, Abilities> lastMembers = Collections.emptySortedMap();
-    /** By shard: the last of our own writes the neighbours have been told of, or are owed. */
-    private final long[] announced = new long[Key.SHARDS];
+    private List<Neighbor> peers = List.of();
+    private SortedMap<NodeId, MemberCapabilities> lastMembers = Collections.emptySortedMap();
+    /** By shard: the last of our own writes the neighbors have been told of, or are owed. */
+    private final long[] lastAnnouncedSequences = new long[Key.SHARDS];
 
-    /** A replicator without neighbours. The replica it writes as is the uid of the node. */
+    /** A replicator without neighbors. The replica it writes as is the uid of the node. */
     public Replicator(NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random) {
         this.self = self;
         this.keyspace = keyspace;
         this.bufferBytes = settings.bufferBytes();
         this.retransmitNanos = settings.retransmitAfter().toNanos();
-        this.garbageCollection = new GarbageCollection(self, keyspace, settings);
-        this.rights = new Rights(self.uid(), keyspace, garbageCollection, retransmitNanos);
-        this.comparison = new Comparison(keyspace, garbageCollection, settings, random);
-        this.requests = new Requests(keyspace, comparison, retransmitNanos);
-        this.sessions = new Sessions(keyspace, comparison, garbageCollection, retransmitNanos);
-        this.storing = new Storing(self, keyspace, garbageCollection, neighbours, retransmitNanos);
+        this.garbageCollector = new CrdtGarbageCollector(self, keyspace, settings);
+        this.rights = new BoundedCounterRights(self.uid(), keyspace, garbageCollector, retransmitNanos);
+        this.antiEntropy = new CrdtAntiEntropy(keyspace, garbageCollector, settings, random);
+        this.quorumRequests = new QuorumRequests(keyspace, antiEntropy, retransmitNanos);
+        this.sessionCatchUps = new SessionCatchUps(keyspace, antiEntropy, garbageCollector, retransmitNanos);
+        this.durableWriter = new DurableKeyWriter(self, keyspace, garbageCollector, neighbors, retransmitNanos);
     }
 
     /** The members to keep equal with from now on, and this node for as long as it is one. */
-    public void members(long nowNanos, SortedMap<NodeId, Abilities> members) {
+    public void onMembersChanged(long nowNanos, SortedMap<NodeId, MemberCapabilities> members) {
         if (members.equals(lastMembers)) {
             // One may be reachable again. To become level anew would cost messages to all.
-            peers.forEach(peer -> peer.compareSoon(nowNanos));
+            peers.forEach(peer -> peer.scheduleSummaryNow(nowNanos));
             return;
         }
         lastMembers = new TreeMap<>(members);
         Set<NodeId> nodes = members.keySet();
-        neighbours.keySet().retainAll(nodes);
+        neighbors.keySet().retainAll(nodes);
         for (NodeId node : nodes) {
             if (!node.equals(self)) {
-                neighbours.computeIfAbsent(node, added -> new Neighbour(added, nowNanos));
+                neighbors.computeIfAbsent(node, added -> new Neighbor(added, nowNanos));
             }
         }
-        Set<NodeId> chosen = Overlay.peers(self, members);
-        neighbours.values().forEach(neighbour -> neighbour.isPeer = chosen.contains(neighbour.node));
-        peers = neighbours.values().stream()
-                .filter(neighbour -> neighbour.isPeer)
-                .toList();
-        garbageCollection.members(nowNanos, neighbours.navigableKeySet());
-        neighbours.values().forEach(neighbour -> neighbour.membersChanged(nowNanos));
-        storing.members(members);
+        Set<NodeId> peerIds = PeerOverlay.selectPeers(self, members);
+        neighbors.values().forEach(neighbor -> neighbor.isPeer = peerIds.contains(neighbor.node));
+        peers = neighbors.values().stream().filter(neighbor -> neighbor.isPeer).toList();
+        garbageCollector.onMembersChanged(nowNanos, neighbors.navigableKeySet());
+        neighbors.values().forEach(neighbor -> neighbor.onMembersChanged(nowNanos));
+        durableWriter.onMembersChanged(members);
     }
 
     /** This node wrote to a shard; the keyspace already holds it. Sent with the next tick. */
-    public void written(int number) {
-        long last = keyspace.shard(number).context().last(self.uid());
-        if (last > announced[number]) {
-            CausalContext written = CausalContext.of(self.uid(), announced[number] + 1, last);
-            peers.forEach(peer -> peer.owe(number, written));
-            garbageCollection.written(number, written);
-            announced[number] = last;
+    public void onLocalWrite(int shardNumber) {
+        long last = keyspace.shard(shardNumber).context().last(self.uid());
+        if (last > lastAnnouncedSequences[shardNumber]) {
+            CausalContext written = CausalContext.of(self.uid(), lastAnnouncedSequences[shardNumber] + 1, last);
+            peers.forEach(peer -> peer.addPending(shardNumber, written));
+            garbageCollector.onLocalWrite(shardNumber, written);
+            lastAnnouncedSequences[shardNumber] = last;
         }
     }
 
     /** Sends what is owed, what was not acknowledged in time, and due summaries. Call every flush interval. */
-    public List<Send> tick(long nowNanos) {
-        List<Send> sends = new ArrayList<>();
-        storing.tick(nowNanos, sends).forEach((number, restored) -> {
-            peers.forEach(peer -> peer.owe(number, restored));
-            written(number);
+    public List<AddressedMessage> tick(long nowNanos) {
+        List<AddressedMessage> outgoing = new ArrayList<>();
+        durableWriter.tick(nowNanos, outgoing).forEach((shardNumber, restored) -> {
+            peers.forEach(peer -> peer.addPending(shardNumber, restored));
+            onLocalWrite(shardNumber);
         });
-        garbageCollection
-                .tick(nowNanos, neighbours.values(), storing.holdsGarbage(nowNanos))
-                .forEach(this::written);
-        for (Neighbour neighbour : neighbours.values()) {
-            if (neighbour.isFlying() && nowNanos - neighbour.retransmitAtNanos >= 0) {
-                neighbour.silences++;
-                neighbour.loseFlights();
+        garbageCollector
+                .tick(nowNanos, neighbors.values(), durableWriter.blocksReplicaRetirement(nowNanos))
+                .forEach(this::onLocalWrite);
+        for (Neighbor neighbor : neighbors.values()) {
+            if (neighbor.hasBatchesInFlight() && nowNanos - neighbor.retransmitAtNanos >= 0) {
+                neighbor.missedAcks++;
+                neighbor.requeueInFlight();
             }
-            flush(nowNanos, neighbour, sends);
-            if (!storing.isRestoring()) {
-                comparison.tick(nowNanos, neighbour, sends);
+            sendPendingDeltas(nowNanos, neighbor, outgoing);
+            if (!durableWriter.isRestoring()) {
+                antiEntropy.tick(nowNanos, neighbor, outgoing);
             }
         }
-        requests.tick(nowNanos, neighbours.values(), sends);
-        rights.tick(nowNanos, neighbours.values(), sends);
-        sessions.tick(nowNanos, neighbours.values(), sends);
-        storing.exchange(nowNanos, sends);
-        Questions.tick(nowNanos, retransmitNanos, neighbours.values(), sends);
-        return sends;
+        quorumRequests.tick(nowNanos, neighbors.values(), outgoing);
+        rights.tick(nowNanos, neighbors.values(), outgoing);
+        sessionCatchUps.tick(nowNanos, neighbors.values(), outgoing);
+        durableWriter.exchangePersistMessages(nowNanos, outgoing);
+        ContextQueries.sendDueQueries(nowNanos, retransmitNanos, neighbors.values(), outgoing);
+        return outgoing;
     }
 
     /** What is to be done with the log of durable keys. Call after each tick and message, and tell how it ends. */
-    public Optional<LogTask> logTask(long nowNanos) {
-        return Optional.ofNullable(storing.task(nowNanos));
+    public Optional<LogTask> nextLogTask(long nowNanos) {
+        return Optional.ofNullable(durableWriter.nextLogTask(nowNanos));
     }
 
     /** The log is open, and has this. */
-    public void logOpened(long nowNanos, StoredState found) {
-        storing.opened(nowNanos, found);
+    public void onLogOpened(long nowNanos, ReplayedLog replayed) {
+        durableWriter.onLogOpened(nowNanos, replayed);
     }
 
     /** The commit is in the log. Those who wait for it are told with the next tick. */
-    public void logAppended(Commit commit) {
-        storing.appended(commit);
+    public void onLogAppended(LogCommit commit) {
+        durableWriter.onLogAppended(commit);
     }
 
     /** The task has failed, or nobody knows. */
-    public void logFailed(long nowNanos) {
-        storing.failed(nowNanos);
+    public void onLogFailed(long nowNanos) {
+        durableWriter.onLogFailed(nowNanos);
     }
 
-    /** Asks to be told in {@link #ended} when enough members have all that this node has written so far. */
-    public void flush(long nowNanos, long number, Level level, Duration timeout) {
+    /** Asks to be told in {@link #drainOutcomes} when enough members have all that this node has written so far. */
+    public void requestFlush(long nowNanos, long requestId, Level level, Duration timeout) {
         if (level.equals(Level.STORED)) {
-            storing.flushes().add(number, nowNanos + timeout.toNanos(), announced);
+            durableWriter.flushes().add(requestId, nowNanos + timeout.toNanos(), lastAnnouncedSequences);
             return;
         }
         List<CausalContext> written = new ArrayList<>(Key.SHARDS);
-        for (long last : announced) {
+        for (long last : lastAnnouncedSequences) {
             written.add(last == 0 ? CausalContext.EMPTY : CausalContext.of(self.uid(), 1, last));
         }
-        requests.flush(nowNanos, number, level, nowNanos + timeout.toNanos(), written);
+        quorumRequests.addFlush(nowNanos, requestId, level, nowNanos + timeout.toNanos(), written);
     }
 
-    /** Asks to be told in {@link #ended} when this node has all that enough members have seen of a shard. */
-    public void read(long nowNanos, long number, Level level, Duration timeout, int shard) {
-        requests.read(nowNanos, number, level, nowNanos + timeout.toNanos(), shard);
+    /** Asks to be told in {@link #drainOutcomes} when this node has all that enough members have seen of a shard. */
+    public void requestRead(long nowNanos, long requestId, Level level, Duration timeout, int shard) {
+        quorumRequests.addRead(nowNanos, requestId, level, nowNanos + timeout.toNanos(), shard);
     }
 
-    /** Asks to be told in {@link #ended} when this node has all that enough members have said they have. */
-    public void catchUp(long nowNanos, long number, Level level, Duration timeout) {
-        requests.catchUp(number, level, nowNanos + timeout.toNanos());
+    /** Asks to be told in {@link #drainOutcomes} when this node has all that enough members have said they have. */
+    public void requestCatchUp(long nowNanos, long requestId, Level level, Duration timeout) {
+        quorumRequests.addCatchUp(requestId, level, nowNanos + timeout.toNanos());
     }
 
-    /** Asks to be told in {@link #ended} when this node has seen all that the token covers. */
-    public void catchUp(long nowNanos, long number, SessionToken token, Duration timeout) {
-        sessions.catchUp(number, token, nowNanos + timeout.toNanos());
+    /** Asks to be told in {@link #drainOutcomes} when this node has seen all that the token covers. */
+    public void requestCatchUp(long nowNanos, long requestId, SessionToken token, Duration timeout) {
+        sessionCatchUps.addCatchUp(requestId, token, nowNanos + timeout.toNanos());
     }
 
-    /** Asks to be told in {@link #takings} when an amount was taken from a bounded counter, or could not be. */
-    public void take(long nowNanos, long number, Key key, long amount, Duration timeout) {
-        rights.take(nowNanos, number, key, amount, timeout);
+    /** Asks to be told in {@link #drainTakeResults} when an amount was taken from a bounded counter, or could not be. */
+    public void requestTake(long nowNanos, long requestId, Key key, long amount, Duration timeout) {
+        rights.addTake(nowNanos, requestId, key, amount, timeout);
     }
 
     /** The amounts that were taken, or could not be, since the last time. Call after each tick and message. */
-    public List<Taking> takings(long nowNanos) {
-        return rights.ended(nowNanos);
+    public List<TakeResult> drainTakeResults(long nowNanos) {
+        return rights.drainResults(nowNanos);
     }
 
     /** The requests that have ended since the last time. Call after each tick and message. */
-    public List<Outcome> ended(long nowNanos) {
-        List<Outcome> ended = requests.ended(nowNanos, neighbours.values());
-        ended.addAll(sessions.ended());
-        storing.flushes().drainEnded(ended);
-        return ended;
+    public List<WaitOutcome> drainOutcomes(long nowNanos) {
+        List<WaitOutcome> outcomes = quorumRequests.drainOutcomes(nowNanos, neighbors.values());
+        outcomes.addAll(sessionCatchUps.drainOutcomes());
+        durableWriter.flushes().drainOutcomesTo(outcomes);
+        return outcomes;
     }
 
     /**
-     * Gives the rights to bounded counters away, and sends each neighbour what it is owed, whatever it has still to
-     * acknowledge: at most the buffer each. Keep on ticking and receiving afterwards, until {@link #hasHandedOver} or for as long as there is time.
+     * Gives the rights to bounded counters away, and sends each neighbor what it is owed, whatever it has still to
+     * acknowledge: at most the buffer each. Keep on ticking and receiving afterwards, until {@link #isFullyDrained} or for as long as there is time.
      */
-    public List<Send> close(long nowNanos) {
-        rights.close().forEach(this::written);
-        storing.close();
-        List<Send> sends = new ArrayList<>();
-        neighbours.values().forEach(neighbour -> flush(nowNanos, neighbour, bufferBytes, sends));
-        return sends;
+    public List<AddressedMessage> close(long nowNanos) {
+        rights.releaseOwnRights().forEach(this::onLocalWrite);
+        durableWriter.beginFinalCommit();
+        List<AddressedMessage> outgoing = new ArrayList<>();
+        neighbors.values().forEach(neighbor -> sendPendingDeltas(nowNanos, neighbor, bufferBytes, outgoing));
+        return outgoing;
     }
 
-    /** Whether every neighbour has acknowledged all it was owed, and the log has what this node was to store. */
-    public boolean hasHandedOver() {
-        return storing.hasHandedOver()
-                && neighbours.values().stream()
-                        .allMatch(neighbour -> neighbour.owed.isEmpty() && !neighbour.isFlying());
+    /** Whether every neighbor has acknowledged all it was owed, and the log has what this node was to store. */
+    public boolean isFullyDrained() {
+        return durableWriter.isFinalCommitStored()
+                && neighbors.values().stream()
+                        .allMatch(neighbor -> neighbor.pendingByShard.isEmpty() && !neighbor.hasBatchesInFlight());
     }
 
-    /** A message from a node. Nothing is taken from a node that is no neighbour: it is not yet, or no longer, a member. */
-    public List<Send> receive(long nowNanos, NodeId from, Message message) {
-        List<Send> sends = new ArrayList<>();
-        Neighbour neighbour = neighbours.get(from);
-        if (neighbour == null) {
-            return sends;
+    /** A message from a node. Nothing is taken from a node that is no neighbor: it is not yet, or no longer, a member. */
+    public List<AddressedMessage> receive(long nowNanos, NodeId from, ReplicationMessage message) {
+        List<AddressedMessage> outgoing = new ArrayList<>();
+        Neighbor neighbor = neighbors.get(from);
+        if (neighbor == null) {
+            return outgoing;
         }
-        if (message instanceof Message.Deltas deltas) {
-            deltas(nowNanos, neighbour, deltas, sends);
-        } else if (message instanceof Message.Ack ack) {
-            ack(nowNanos, neighbour, ack);
-        } else if (message instanceof Message.Want want) {
-            rights.wanted(from, want);
-        } else if (message instanceof Message.Ask ask) {
-            CausalContext context = comparison.seen(ask.shard());
-            sends.add(new Send(from, new Message.Told(ask.number(), context)));
-        } else if (message instanceof Message.Told told) {
-            requests.told(nowNanos, neighbour, told, sends);
-            Questions.told(neighbour, told);
-            storing.told(from, told);
-        } else if (message instanceof Message.Persist persist) {
-            storing.persist(from, persist);
-            storing.exchange(nowNanos, sends);
-        } else if (message instanceof Message.Persisted persisted) {
-            storing.flushes().persisted(persisted.number());
-            storing.exchange(nowNanos, sends);
+        if (message instanceof ReplicationMessage.Deltas deltas) {
+            onDeltas(nowNanos, neighbor, deltas, outgoing);
+        } else if (message instanceof ReplicationMessage.Ack ack) {
+            onAck(nowNanos, neighbor, ack);
+        } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
+            rights.onRightsRequest(from, rightsRequest);
+        } else if (message instanceof ReplicationMessage.ContextQuery query) {
+            CausalContext context = antiEntropy.truncatedContext(query.shard());
+            outgoing.add(new AddressedMessage(from, new ReplicationMessage.ContextReply(query.queryId(), context)));
+        } else if (message instanceof ReplicationMessage.ContextReply reply) {
+            quorumRequests.onContextReply(nowNanos, neighbor, reply, outgoing);
+            ContextQueries.onContextReply(neighbor, reply);
+            durableWriter.onContextReply(from, reply);
+        } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
+            durableWriter.onPersistRequest(from, persistRequest);
+            durableWriter.exchangePersistMessages(nowNanos, outgoing);
+        } else if (message instanceof ReplicationMessage.PersistAck persistAck) {
+            durableWriter.flushes().onPersisted(persistAck.requestId());
+            durableWriter.exchangePersistMessages(nowNanos, outgoing);
         } else {
-            comparison.receive(nowNanos, neighbour, message, sends);
+            antiEntropy.receive(nowNanos, neighbor, message, outgoing);
         }
-        flush(nowNanos, neighbour, sends);
-        return sends;
+        sendPendingDeltas(nowNanos, neighbor, outgoing);
+        return outgoing;
     }
 
-    /** Bytes sent that no neighbour has acknowledged yet. */
+    /** Bytes sent that no neighbor has acknowledged yet. */
     public long unacknowledgedBytes() {
-        return neighbours.values().stream().mapToLong(Neighbour::flightBytes).sum();
+        return neighbors.values().stream().mapToLong(Neighbor::inFlightBytes).sum();
     }
 
-    private void deltas(long nowNanos, Neighbour from, Message.Deltas deltas, List<Send> sends) {
-        for (Message.Part part : deltas.parts()) {
-            CausalContext before = keyspace.shard(part.shard()).context();
-            CausalContext dots = part.delta().context();
-            keyspace.join(part.shard(), part.delta());
-            from.hasSeen(part.shard(), dots);
-            if (peers.size() < neighbours.size()) {
-                CausalContext news = dots.subtract(before);
-                peers.forEach(peer -> peer.owe(part.shard(), news));
+    private void onDeltas(
+            long nowNanos, Neighbor from, ReplicationMessage.Deltas deltas, List<AddressedMessage> outgoing) {
+        for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
+            CausalContext before = keyspace.shard(shardDelta.shard()).context();
+            CausalContext dots = shardDelta.delta().context();
+            keyspace.join(shardDelta.shard(), shardDelta.delta());
+            from.markSeen(shardDelta.shard(), dots);
+            if (peers.size() < neighbors.size()) {
+                CausalContext newDots = dots.subtract(before);
+                peers.forEach(peer -> peer.addPending(shardDelta.shard(), newDots));
             }
-            comparison.received(nowNanos, from, part.shard());
+            antiEntropy.onDeltaReceived(nowNanos, from, shardDelta.shard());
         }
-        sends.add(new Send(from.node, new Message.Ack(deltas.number())));
+        outgoing.add(new AddressedMessage(from.node, new ReplicationMessage.Ack(deltas.batchId())));
     }
 
-    private void ack(long nowNanos, Neighbour from, Message.Ack ack) {
-        boolean isOldest = from.isOldest(ack.number());
-        if (from.acknowledged(ack.number())) {
-            if (from.silences > 0) {
-                from.summaryAtNanos = nowNanos;
+    private void onAck(long nowNanos, Neighbor from, ReplicationMessage.Ack ack) {
+        boolean isOldest = from.isOldestInFlight(ack.batchId());
+        if (from.acknowledge(ack.batchId())) {
+            if (from.missedAcks > 0) {
+                from.nextSummaryNanos = nowNanos;
             }
-            from.silences = 0;
+            from.missedAcks = 0;
             if (isOldest) {
                 from.retransmitAtNanos = nowNanos + retransmitNanos;
             }
         }
     }
 
-    private void flush(long nowNanos, Neighbour to, List<Send> sends) {
-        flush(nowNanos, to, to.silences == 0 ? WINDOW_BYTES : 1, sends);
+    private void sendPendingDeltas(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {
+        sendPendingDeltas(nowNanos, to, to.missedAcks == 0 ? WINDOW_BYTES : 1, outgoing);
     }
 
-    private void flush(long nowNanos, Neighbour to, long window, List<Send> sends) {
-        while (!to.owed.isEmpty() && to.flightBytes() < window) {
-            if (!to.isFlying()) {
-                to.retransmitAtNanos = nowNanos + (retransmitNanos << Math.min(MOST_DOUBLINGS, to.silences));
+    private void sendPendingDeltas(long nowNanos, Neighbor to, long windowBytes, List<AddressedMessage> outgoing) {
+        while (!to.pendingByShard.isEmpty() && to.inFlightBytes() < windowBytes) {
+            if (!to.hasBatchesInFlight()) {
+                to.retransmitAtNanos = nowNanos + (retransmitNanos << Math.min(MAX_BACKOFF_DOUBLINGS, to.missedAcks));
             }
-            List<Message.Part> parts = nextParts(to);
+            List<ReplicationMessage.ShardDelta> parts = nextBatch(to);
             if (parts.isEmpty()) {
                 return;
             }
-            sends.add(new Send(to.node, new Message.Deltas(to.sent(flightOf(to, parts)), parts)));
+            outgoing.add(new AddressedMessage(
+                    to.node, new ReplicationMessage.Deltas(to.trackInFlight(takePendingAsBatch(to, parts)), parts)));
         }
     }
 
-    private List<Message.Part> nextParts(Neighbour to) {
-        List<Message.Part> parts = new ArrayList<>();
-        long left = MESSAGE_BYTES;
-        for (Map.Entry<Integer, CausalContext> owed : to.owed.entrySet()) {
-            if (left <= 0) {
+    private List<ReplicationMessage.ShardDelta> nextBatch(Neighbor to) {
+        List<ReplicationMessage.ShardDelta> parts = new ArrayList<>();
+        long remainingBytes = TARGET_MESSAGE_BYTES;
+        for (Map.Entry<Integer, CausalContext> pending : to.pendingByShard.entrySet()) {
+            if (remainingBytes <= 0) {
                 break;
             }
-            Delta delta = delta(to, owed.getKey(), owed.getValue(), (int) left);
+            Delta delta = deltaForPendingDots(to, pending.getKey(), pending.getValue(), (int) remainingBytes);
             if (!delta.isEmpty()) {
-                parts.add(new Message.Part(owed.getKey(), delta));
-                left -= delta.sizeBytes();
+                parts.add(new ReplicationMessage.ShardDelta(pending.getKey(), delta));
+                remainingBytes -= delta.sizeBytes();
             }
         }
         return parts;
     }
 
     /**
-     * Dots of which nobody remembers what replaced them go last, when the neighbour has all that is in force: it must not take
+     * Dots of which nobody remembers what replaced them go last, when the neighbor has all that is in force: it must not take
      * them for seen and lack what came in their place.
      */
-    private Delta delta(Neighbour to, int number, CausalContext owed, int bytes) {
-        Shard shard = keyspace.shard(number);
-        Delta delta = shard.delta(owed, bytes);
-        return !delta.isEmpty() || !to.flying(number).isEmpty()
+    private Delta deltaForPendingDots(Neighbor to, int shardNumber, CausalContext pending, int maxBytes) {
+        Shard shard = keyspace.shard(shardNumber);
+        Delta delta = shard.delta(pending, maxBytes);
+        return !delta.isEmpty() || !to.inFlightDots(shardNumber).isEmpty()
                 ? delta
-                : new Delta(List.of(), List.of(), owed.head(Math.max(1, bytes / RUN_BYTES)));
+                : new Delta(List.of(), List.of(), pending.head(Math.max(1, maxBytes / RUN_BYTES)));
     }
 
-    private static Neighbour.Flight flightOf(Neighbour to, List<Message.Part> parts) {
+    private static Neighbor.InFlightBatch takePendingAsBatch(Neighbor to, List<ReplicationMessage.ShardDelta> parts) {
         Map<Integer, CausalContext> dots = new TreeMap<>();
         Map<Integer, CausalContext> contexts = new TreeMap<>();
         long bytes = 0;
-        for (Message.Part part : parts) {
-            CausalContext context = part.delta().context();
-            CausalContext owed = to.owed.getOrDefault(part.shard(), CausalContext.EMPTY);
-            dots.put(part.shard(), owed.intersect(context));
-            contexts.put(part.shard(), context);
-            to.noLongerOwe(part.shard(), context);
-            bytes += part.delta().sizeBytes();
+        for (ReplicationMessage.ShardDelta shardDelta : parts) {
+            CausalContext context = shardDelta.delta().context();
+            CausalContext pending = to.pendingByShard.getOrDefault(shardDelta.shard(), CausalContext.EMPTY);
+            dots.put(shardDelta.shard(), pending.intersect(context));
+            contexts.put(shardDelta.shard(), context);
+            to.removePending(shardDelta.shard(), context);
+            bytes += shardDelta.delta().sizeBytes();
         }
-        return new Neighbour.Flight(dots, contexts, bytes);
+        return new Neighbor.InFlightBatch(dots, contexts, bytes);
     }
 }

@@ -5,10 +5,10 @@ import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.durable.Commit;
-import dev.muster.crdt.durable.LogAccess;
+import dev.muster.crdt.durable.DurableLogClient;
+import dev.muster.crdt.durable.LogCommit;
 import dev.muster.crdt.durable.LogTask;
-import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
@@ -50,57 +50,57 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     public static final String NAME = "muster-crdt";
 
     /** How long a closing node waits for acknowledgements. */
-    public static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+    public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
-    private static final Duration IDENTIFY_LIMIT = Duration.ofSeconds(5);
+    private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(5);
 
     /** Where promises are kept: what users attach to them may block, and applications block the threads of Pekko's dispatchers. */
-    public static final Executor ANSWERING = Executors.newCachedThreadPool(task -> {
+    public static final Executor CALLBACK_EXECUTOR = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "muster-crdt-answers");
         thread.setDaemon(true);
         return thread;
     });
 
     private final NodeId self;
-    private final Store store;
+    private final CrdtStore store;
 
-    private final Tallies tallies;
+    private final ReplicationStats stats;
     private final TimerScheduler<Command> timers;
     private final CompletableFuture<Done> stopped;
     private final Replicator replicator;
-    private final Map<NodeId, ActorRef<Command>> peers = new HashMap<>();
-    private final Map<Long, NodeId> members = new HashMap<>();
+    private final Map<NodeId, ActorRef<Command>> remoteReplicators = new HashMap<>();
+    private final Map<Long, NodeId> membersByUid = new HashMap<>();
 
-    private final Promises promises = new Promises();
-    private final Surroundings surroundings;
+    private final PendingPromises promises = new PendingPromises();
+    private final Dependencies dependencies;
 
-    private KnownMembers known = KnownMembers.EMPTY;
+    private KnownMembers knownMembers = KnownMembers.EMPTY;
 
     /**
      * What the actor has of its node beside the data.
      *
      * @param log null if this node has no durable keys
      */
-    public record Surroundings(
-            MembershipFollower presence,
+    public record Dependencies(
+            MembershipObserver presence,
             MemberRoles roles,
-            @Nullable LogAccess log) {}
+            @Nullable DurableLogClient log) {}
 
     /** What the actor understands. */
     public sealed interface Command
             permits Envelope,
-                    Malformed,
-                    Changed,
-                    Identified,
-                    LogEnded,
+                    MalformedFrame,
+                    MembershipChanged,
+                    PeerIdentified,
+                    LogTaskFinished,
                     Flush,
                     Read,
-                    CatchUp,
-                    CatchUpWith,
+                    CatchUpWithToken,
+                    CatchUpWithMembers,
                     Take,
-                    GiveBack,
+                    UndoTake,
                     Close,
-                    Overdue,
+                    CloseTimeout,
                     Tick {}
 
     /**
@@ -108,16 +108,16 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
      *
      * @param reason what was wrong with it
      */
-    record Malformed(String reason) implements Command {}
+    record MalformedFrame(String reason) implements Command {}
 
     /** A member came, changed or went. */
-    public record Changed(MembershipEvent event) implements Command {}
+    public record MembershipChanged(MembershipEvent event) implements Command {}
 
     /** A peer said which actor it is, or did not in time. */
-    private record Identified(NodeId node, Optional<org.apache.pekko.actor.ActorRef> actor) implements Command {}
+    private record PeerIdentified(NodeId node, Optional<org.apache.pekko.actor.ActorRef> actor) implements Command {}
 
     /** A task of the log has ended; this tells the replicator how. */
-    private record LogEnded(Consumer<Replicator> news) implements Command {}
+    private record LogTaskFinished(Consumer<Replicator> resultHandler) implements Command {}
 
     /** Keep the promise once enough members have what this node has written. */
     public record Flush(Level level, Duration timeout, CompletableFuture<Void> promise) implements Command {}
@@ -129,20 +129,22 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     public record Take(Key key, long amount, Duration timeout, CompletableFuture<Boolean> promise) implements Command {}
 
     /** Nobody wants what was taken from a bounded counter any more. */
-    public record GiveBack(Key key, long amount) implements Command {}
+    public record UndoTake(Key key, long amount) implements Command {}
 
     /** Keep the promise once this node has seen all that the token covers. */
-    public record CatchUp(SessionToken token, Duration timeout, CompletableFuture<Void> promise) implements Command {}
+    public record CatchUpWithToken(SessionToken token, Duration timeout, CompletableFuture<Void> promise)
+            implements Command {}
 
     /** Keep the promise once this node has all that enough members have. */
-    public record CatchUpWith(Level level, Duration timeout, CompletableFuture<Void> promise) implements Command {}
+    public record CatchUpWithMembers(Level level, Duration timeout, CompletableFuture<Void> promise)
+            implements Command {}
 
-    /** Send what is left and stop once it is acknowledged, or after {@link #CLOSE_LIMIT}. */
+    /** Send what is left and stop once it is acknowledged, or after {@link #CLOSE_TIMEOUT}. */
     public enum Close implements Command {
         INSTANCE
     }
 
-    private enum Overdue implements Command {
+    private enum CloseTimeout implements Command {
         INSTANCE
     }
 
@@ -155,17 +157,17 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
             TimerScheduler<Command> timers,
             CompletableFuture<Done> stopped,
             NodeId self,
-            Store store,
-            Surroundings surroundings,
-            Tallies tallies,
+            CrdtStore store,
+            Dependencies dependencies,
+            ReplicationStats stats,
             CrdtSettings settings) {
         super(context);
         this.timers = timers;
         this.stopped = stopped;
         this.self = self;
         this.store = store;
-        this.surroundings = surroundings;
-        this.tallies = tallies;
+        this.dependencies = dependencies;
+        this.stats = stats;
         this.replicator = new Replicator(self, store, settings, new SplittableRandom(self.uid()));
     }
 
@@ -176,212 +178,217 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
      */
     public static Behavior<Command> create(
             NodeId self,
-            Store store,
-            Surroundings surroundings,
-            Tallies tallies,
+            CrdtStore store,
+            Dependencies dependencies,
+            ReplicationStats stats,
             CrdtSettings settings,
             CompletableFuture<Done> stopped) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(Tick.INSTANCE, settings.flushInterval());
-            return new ReplicatorActor(context, timers, stopped, self, store, surroundings, tallies, settings);
+            return new ReplicatorActor(context, timers, stopped, self, store, dependencies, stats, settings);
         }));
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Tick.class, tick -> flush())
-                .onMessage(Envelope.class, this::received)
-                .onMessage(Changed.class, changed -> membersChanged(changed.event()))
-                .onMessage(Malformed.class, this::malformed)
-                .onMessage(Identified.class, this::identified)
-                .onMessage(LogEnded.class, this::logEnded)
-                .onMessage(Flush.class, this::flush)
-                .onMessage(Read.class, this::read)
-                .onMessage(Take.class, this::take)
-                .onMessage(GiveBack.class, this::giveBack)
-                .onMessage(CatchUp.class, this::catchUp)
-                .onMessage(CatchUpWith.class, this::catchUpWith)
-                .onMessage(Close.class, close -> closed())
-                .onMessage(Overdue.class, overdue -> Behaviors.stopped())
-                .onSignal(PostStop.class, signal -> ended())
+                .onMessage(Tick.class, tick -> onTick())
+                .onMessage(Envelope.class, this::onEnvelope)
+                .onMessage(MembershipChanged.class, membershipChanged -> onMembershipEvent(membershipChanged.event()))
+                .onMessage(MalformedFrame.class, this::onMalformedFrame)
+                .onMessage(PeerIdentified.class, this::onPeerIdentified)
+                .onMessage(LogTaskFinished.class, this::onLogTaskFinished)
+                .onMessage(Flush.class, this::onFlush)
+                .onMessage(Read.class, this::onRead)
+                .onMessage(Take.class, this::onTake)
+                .onMessage(UndoTake.class, this::onUndoTake)
+                .onMessage(CatchUpWithToken.class, this::onCatchUpWithToken)
+                .onMessage(CatchUpWithMembers.class, this::onCatchUpWithMembers)
+                .onMessage(Close.class, close -> onClose())
+                .onMessage(CloseTimeout.class, closeTimeout -> Behaviors.stopped())
+                .onSignal(PostStop.class, signal -> onPostStop())
                 .build();
     }
 
     /** What it does between being closed and being stopped: of what is written from now on, only amounts given back are sent. */
-    private Receive<Command> closing() {
+    private Receive<Command> closingBehavior() {
         return newReceiveBuilder()
-                .onMessage(Tick.class, tick -> untilHandedOver(tick()))
-                .onMessage(LogEnded.class, ended -> untilHandedOver(logEnded(ended)))
-                .onMessage(Envelope.class, envelope -> untilHandedOver(received(envelope)))
-                .onMessage(Changed.class, changed -> untilHandedOver(membersChanged(changed.event())))
-                .onMessage(Malformed.class, this::malformed)
-                .onMessage(Identified.class, this::identified)
-                .onMessage(GiveBack.class, this::giveBack)
+                .onMessage(Tick.class, tick -> stopIfDrained(runReplicatorTick()))
+                .onMessage(LogTaskFinished.class, ended -> stopIfDrained(onLogTaskFinished(ended)))
+                .onMessage(Envelope.class, envelope -> stopIfDrained(onEnvelope(envelope)))
+                .onMessage(
+                        MembershipChanged.class,
+                        membershipChanged -> stopIfDrained(onMembershipEvent(membershipChanged.event())))
+                .onMessage(MalformedFrame.class, this::onMalformedFrame)
+                .onMessage(PeerIdentified.class, this::onPeerIdentified)
+                .onMessage(UndoTake.class, this::onUndoTake)
                 .onMessage(Close.class, close -> Behaviors.same())
-                .onMessage(Overdue.class, overdue -> Behaviors.stopped())
-                .onSignal(PostStop.class, signal -> ended())
+                .onMessage(CloseTimeout.class, closeTimeout -> Behaviors.stopped())
+                .onSignal(PostStop.class, signal -> onPostStop())
                 .build();
     }
 
-    private Behavior<Command> flush() {
-        if (surroundings.roles.haveArrived(known.present())) {
-            replicator.members(System.nanoTime(), surroundings.roles.of(known.present()));
+    private Behavior<Command> onTick() {
+        if (dependencies.roles.haveMissingRolesArrived(knownMembers.current())) {
+            replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
         }
-        surroundings.presence.tick(System.nanoTime());
-        store.flush(replicator::written);
-        return tick();
+        dependencies.presence.tick(System.nanoTime());
+        store.drainDirtyShards(replicator::onLocalWrite);
+        return runReplicatorTick();
     }
 
-    private Behavior<Command> tick() {
+    private Behavior<Command> runReplicatorTick() {
         replicator.tick(System.nanoTime()).forEach(this::send);
-        tallies.bufferedBytes = replicator.unacknowledgedBytes();
-        return keepPromises();
+        stats.bufferedBytes = replicator.unacknowledgedBytes();
+        return processReplicatorResults();
     }
 
-    private Behavior<Command> flush(Flush request) {
-        store.flush(replicator::written);
-        long number = promises.ofLevel(request.level(), request.promise());
-        replicator.flush(System.nanoTime(), number, request.level(), request.timeout());
-        return tick();
+    private Behavior<Command> onFlush(Flush request) {
+        store.drainDirtyShards(replicator::onLocalWrite);
+        long requestId = promises.registerLevelRequest(request.level(), request.promise());
+        replicator.requestFlush(System.nanoTime(), requestId, request.level(), request.timeout());
+        return runReplicatorTick();
     }
 
-    private Behavior<Command> read(Read request) {
-        long number = promises.ofLevel(request.level(), request.promise());
-        replicator.read(System.nanoTime(), number, request.level(), request.timeout(), request.shard());
-        return tick();
+    private Behavior<Command> onRead(Read request) {
+        long requestId = promises.registerLevelRequest(request.level(), request.promise());
+        replicator.requestRead(System.nanoTime(), requestId, request.level(), request.timeout(), request.shard());
+        return runReplicatorTick();
     }
 
-    private Behavior<Command> take(Take request) {
-        long number = promises.ofTake(request);
-        replicator.take(System.nanoTime(), number, request.key(), request.amount(), request.timeout());
-        return tick();
+    private Behavior<Command> onTake(Take request) {
+        long requestId = promises.registerTake(request);
+        replicator.requestTake(System.nanoTime(), requestId, request.key(), request.amount(), request.timeout());
+        return runReplicatorTick();
     }
 
-    private Behavior<Command> giveBack(GiveBack taken) {
-        Key key = taken.key();
-        store.write(key.shard(), shard -> BoundedCounter.in(shard, key).returned(self.uid(), taken.amount()));
-        replicator.written(key.shard());
+    private Behavior<Command> onUndoTake(UndoTake undo) {
+        Key key = undo.key();
+        store.write(key.shard(), shard -> BoundedCounter.in(shard, key).returned(self.uid(), undo.amount()));
+        replicator.onLocalWrite(key.shard());
         return Behaviors.same();
     }
 
-    private Behavior<Command> catchUp(CatchUp request) {
-        long number = promises.ofSession(request.promise());
-        replicator.catchUp(System.nanoTime(), number, request.token(), request.timeout());
+    private Behavior<Command> onCatchUpWithToken(CatchUpWithToken request) {
+        long requestId = promises.registerSessionCatchUp(request.promise());
+        replicator.requestCatchUp(System.nanoTime(), requestId, request.token(), request.timeout());
         return this;
     }
 
-    private Behavior<Command> catchUpWith(CatchUpWith request) {
-        long number = promises.ofLevel(request.level(), request.promise());
-        replicator.catchUp(System.nanoTime(), number, request.level(), request.timeout());
-        return keepPromises();
+    private Behavior<Command> onCatchUpWithMembers(CatchUpWithMembers request) {
+        long requestId = promises.registerLevelRequest(request.level(), request.promise());
+        replicator.requestCatchUp(System.nanoTime(), requestId, request.level(), request.timeout());
+        return processReplicatorResults();
     }
 
-    private Behavior<Command> keepPromises() {
+    private Behavior<Command> processReplicatorResults() {
         ActorRef<Command> actor = getContext().getSelf();
-        replicator.takings(System.nanoTime()).forEach(taking -> promises.ended(taking, actor));
-        replicator.ended(System.nanoTime()).forEach(promises::ended);
-        replicator.logTask(System.nanoTime()).ifPresent(task -> task.handledBy(this));
+        replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor));
+        replicator.drainOutcomes(System.nanoTime()).forEach(promises::onRequestFinished);
+        replicator.nextLogTask(System.nanoTime()).ifPresent(task -> task.dispatchTo(this));
         return this;
     }
 
     @Override
-    public void open() {
-        await(LogAccess::open, (machine, found) -> machine.logOpened(System.nanoTime(), found));
+    public void openLog() {
+        runLogTask(DurableLogClient::open, (target, replayed) -> target.onLogOpened(System.nanoTime(), replayed));
     }
 
     @Override
-    public void append(Commit commit) {
-        await(log -> log.store(commit).thenApply(done -> commit), Replicator::logAppended);
+    public void appendToLog(LogCommit commit) {
+        runLogTask(log -> log.storeCommit(commit).thenApply(done -> commit), Replicator::onLogAppended);
     }
 
-    private <T> void await(Function<LogAccess, CompletionStage<T>> task, BiConsumer<Replicator, T> success) {
-        CompletionStage<T> end = task.apply(Objects.requireNonNull(surroundings.log));
+    private <T> void runLogTask(
+            Function<DurableLogClient, CompletionStage<T>> task, BiConsumer<Replicator, T> onSuccess) {
+        CompletionStage<T> stage = task.apply(Objects.requireNonNull(dependencies.log));
         getContext()
                 .pipeToSelf(
-                        end,
-                        (result, failure) -> new LogEnded(
+                        stage,
+                        (result, failure) -> new LogTaskFinished(
                                 failure == null
-                                        ? machine -> success.accept(machine, result)
-                                        : machine -> machine.logFailed(System.nanoTime())));
+                                        ? target -> onSuccess.accept(target, result)
+                                        : target -> target.onLogFailed(System.nanoTime())));
     }
 
-    private Behavior<Command> logEnded(LogEnded ended) {
-        ended.news.accept(replicator);
-        return tick();
+    private Behavior<Command> onLogTaskFinished(LogTaskFinished ended) {
+        ended.resultHandler.accept(replicator);
+        return runReplicatorTick();
     }
 
-    private Behavior<Command> received(Envelope envelope) {
-        NodeId from = members.get(envelope.from());
+    private Behavior<Command> onEnvelope(Envelope envelope) {
+        NodeId from = membersByUid.get(envelope.from());
         if (envelope.to() != self.uid() || from == null) {
-            tallies.stray.increment();
+            stats.stray.increment();
             return this;
         }
-        tallies.received.increment();
+        stats.received.increment();
         replicator.receive(System.nanoTime(), from, envelope.message()).forEach(this::send);
-        return keepPromises();
+        return processReplicatorResults();
     }
 
-    private Behavior<Command> membersChanged(MembershipEvent event) {
-        known = known.after(event);
-        replicator.members(System.nanoTime(), surroundings.roles.of(known.present()));
-        peers.keySet().retainAll(known.present());
-        members.clear();
-        known.present().forEach(node -> members.put(node.uid(), node));
-        surroundings.presence.changed(System.nanoTime(), event);
+    private Behavior<Command> onMembershipEvent(MembershipEvent event) {
+        knownMembers = knownMembers.updatedWith(event);
+        replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
+        remoteReplicators.keySet().retainAll(knownMembers.current());
+        membersByUid.clear();
+        knownMembers.current().forEach(node -> membersByUid.put(node.uid(), node));
+        dependencies.presence.onMembershipEvent(System.nanoTime(), event);
         return this;
     }
 
-    private Behavior<Command> malformed(Malformed frame) {
-        tallies.malformed.increment();
-        OneLineLogger.of(getContext()).debug("dropped a malformed frame: [{}]", frame.reason());
+    private Behavior<Command> onMalformedFrame(MalformedFrame frame) {
+        stats.malformed.increment();
+        OneLineLogger.of(getContext()).debug("Dropped a malformed CRDT replication frame: [{}]", frame.reason());
         return this;
     }
 
-    private Behavior<Command> closed() {
-        flush();
+    private Behavior<Command> onClose() {
+        onTick();
         replicator.close(System.nanoTime()).forEach(this::send);
-        timers.startSingleTimer(Overdue.INSTANCE, CLOSE_LIMIT);
-        return untilHandedOver(closing());
+        timers.startSingleTimer(CloseTimeout.INSTANCE, CLOSE_TIMEOUT);
+        return stopIfDrained(closingBehavior());
     }
 
-    private Behavior<Command> untilHandedOver(Behavior<Command> next) {
-        return replicator.hasHandedOver() ? Behaviors.stopped() : next == this ? Behaviors.same() : next;
+    private Behavior<Command> stopIfDrained(Behavior<Command> next) {
+        return replicator.isFullyDrained() ? Behaviors.stopped() : next == this ? Behaviors.same() : next;
     }
 
-    private Behavior<Command> ended() {
+    private Behavior<Command> onPostStop() {
         stopped.complete(Done.done());
         return Behaviors.same();
     }
 
-    private void send(Send send) {
-        tallies.sent.increment();
-        peers.computeIfAbsent(send.to(), this::resolved)
-                .tell(new Envelope(self.uid(), send.to().uid(), send.message()));
+    private void send(AddressedMessage outgoing) {
+        stats.sent.increment();
+        remoteReplicators
+                .computeIfAbsent(outgoing.to(), this::resolveRemoteReplicator)
+                .tell(new Envelope(self.uid(), outgoing.to().uid(), outgoing.message()));
     }
 
     /**
      * By path alone, which reaches whatever incarnation is there; the uid in the envelope tells them apart. Pekko abbreviates the names of
      * receivers it sends to often, but only of exact ones, so the peer is asked for its own.
      */
-    private ActorRef<Command> resolved(NodeId node) {
+    private ActorRef<Command> resolveRemoteReplicator(NodeId node) {
         String path = getContext().getSystem().address().protocol() + "://"
                 + getContext().getSystem().name() + "@" + node.address() + "/system/" + NAME;
         ActorRef<Command> peer = ActorRefResolver.get(getContext().getSystem()).resolveActorRef(path);
         getContext()
                 .pipeToSelf(
-                        Patterns.ask(Adapter.toClassic(peer), new Identify(node.uid()), IDENTIFY_LIMIT),
-                        (answer, failure) -> new Identified(
+                        Patterns.ask(Adapter.toClassic(peer), new Identify(node.uid()), IDENTIFY_TIMEOUT),
+                        (reply, failure) -> new PeerIdentified(
                                 node,
-                                answer instanceof ActorIdentity identity ? identity.getActorRef() : Optional.empty()));
+                                reply instanceof ActorIdentity identity ? identity.getActorRef() : Optional.empty()));
         return peer;
     }
 
     /** Without an answer it is asked again with the next message. */
-    private Behavior<Command> identified(Identified peer) {
+    private Behavior<Command> onPeerIdentified(PeerIdentified peer) {
         peer.actor()
                 .ifPresentOrElse(
-                        actor -> peers.replace(peer.node(), Adapter.toTyped(actor)), () -> peers.remove(peer.node()));
+                        actor -> remoteReplicators.replace(peer.node(), Adapter.toTyped(actor)),
+                        () -> remoteReplicators.remove(peer.node()));
         return Behaviors.same();
     }
 }

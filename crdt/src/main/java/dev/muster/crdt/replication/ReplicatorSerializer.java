@@ -24,7 +24,7 @@ public final class ReplicatorSerializer extends SerializerWithStringManifest {
     @Override
     public byte[] toBinary(Object message) {
         if (message instanceof Envelope envelope) {
-            return Frames.encoded(envelope);
+            return ReplicationCodec.encode(envelope);
         }
         throw new IllegalArgumentException(
                 "message must be an Envelope, was " + message.getClass().getName());
@@ -33,12 +33,12 @@ public final class ReplicatorSerializer extends SerializerWithStringManifest {
     @Override
     public Object fromBinary(byte[] bytes, String manifest) {
         if (!MANIFEST.equals(manifest)) {
-            return new ReplicatorActor.Malformed("unknown manifest");
+            return new ReplicatorActor.MalformedFrame("unknown manifest");
         }
         try {
-            return Frames.decoded(bytes);
+            return ReplicationCodec.decode(bytes);
         } catch (MalformedFrameException malformed) {
-            return new ReplicatorActor.Malformed(String.valueOf(malformed.getMessage()));
+            return new ReplicatorActor.MalformedFrame(String.valueOf(malformed.getMessage()));
         }
     }
 }

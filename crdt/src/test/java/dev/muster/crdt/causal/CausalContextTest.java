@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class CausalContextTest {
     @Test
-    void a_context_is_the_set_of_its_dots() {
+    void a_context_behaves_like_a_set_of_dots() {
         for (int seed = 0; seed < 1000; seed++) {
             Random random = new Random(seed);
             Set<Dot> left = dots(random);
@@ -39,7 +39,7 @@ class CausalContextTest {
     }
 
     @Test
-    void equal_sets_have_one_form() {
+    void equal_sets_have_the_same_canonical_representation() {
         CausalContext joined = CausalContext.of(1, 1, 3).union(CausalContext.of(1, 5, 9));
 
         CausalContext filled = joined.union(CausalContext.of(new Dot(1, 4)));
@@ -83,7 +83,7 @@ class CausalContextTest {
     }
 
     @Test
-    void many_intervals_in_any_order_make_their_union() {
+    void intervals_added_in_any_order_produce_their_union() {
         for (int seed = 0; seed < 50; seed++) {
             Random random = new Random(seed);
             CausalContext.Builder builder = new CausalContext.Builder();

@@ -10,7 +10,7 @@ class HybridClockTest {
     private final HybridClock clock = new HybridClock(60_000);
 
     @Test
-    void it_rises_while_the_physical_clock_stands_still_or_goes_back() {
+    void timestamps_increase_while_the_physical_clock_stalls_or_goes_backward() {
         HybridTime first = clock.next(NOW, HybridTime.ZERO);
         HybridTime second = clock.next(NOW, HybridTime.ZERO);
         HybridTime third = clock.next(NOW - 5_000, HybridTime.ZERO);
@@ -21,7 +21,7 @@ class HybridClockTest {
     }
 
     @Test
-    void it_follows_a_time_ahead_within_the_drift() {
+    void the_clock_advances_to_a_remote_time_within_the_maximum_drift() {
         HybridTime ahead = HybridTime.ofMillis(NOW + 59_000);
 
         assertThat(clock.observe(NOW, ahead)).isTrue();
@@ -29,7 +29,7 @@ class HybridClockTest {
     }
 
     @Test
-    void it_does_not_follow_a_time_beyond_the_drift_but_a_write_still_overtakes_it() {
+    void the_clock_ignores_a_time_beyond_the_maximum_drift_but_a_write_still_supersedes_it() {
         HybridTime wild = HybridTime.ofMillis(NOW + 3_600_000);
 
         assertThat(clock.observe(NOW, wild)).isFalse();
@@ -38,7 +38,7 @@ class HybridClockTest {
     }
 
     @Test
-    void a_full_counter_moves_into_the_next_millisecond() {
+    void a_counter_overflow_carries_into_the_next_millisecond() {
         HybridTime full = new HybridTime(HybridTime.ofMillis(NOW).packed() + 0xFFFF);
 
         assertThat(full.millis()).isEqualTo(NOW);

@@ -58,7 +58,7 @@ class ShardTest {
     }
 
     @Test
-    void every_replica_shows_what_the_operations_it_has_seen_say() {
+    void every_replica_matches_the_model_of_the_operations_it_has_observed() {
         for (int seed = 0; seed < SEEDS; seed++) {
             assertThat(new History(seed).shards).hasSize(REPLICAS);
         }
@@ -85,7 +85,7 @@ class ShardTest {
     }
 
     @Test
-    void deltas_in_any_order_and_more_than_once_equal_states() {
+    void reordered_and_duplicated_deltas_produce_the_same_state() {
         for (int seed = 0; seed < SEEDS; seed++) {
             History history = new History(seed);
             Shard byStates = Shard.EMPTY;
@@ -103,7 +103,7 @@ class ShardTest {
     }
 
     @Test
-    void shards_that_have_seen_the_same_are_equal_and_have_equal_hashes() {
+    void shards_with_equal_contexts_are_equal_and_have_equal_hashes() {
         for (int seed = 0; seed < SEEDS; seed++) {
             List<Shard> shards = new History(seed).shards;
             for (Shard one : shards) {
@@ -119,7 +119,7 @@ class ShardTest {
     }
 
     @Test
-    void what_is_missing_travels_in_parts_that_never_show_a_state_nobody_was_in() {
+    void size_limited_deltas_never_expose_a_state_that_no_replica_had() {
         for (int seed = 0; seed < SEEDS; seed++) {
             History history = new History(seed);
             Shard from = history.shards.get(0);
@@ -181,16 +181,16 @@ class ShardTest {
      * pushed out is still in force for whoever never met the two together. Only a write says what it replaces.
      */
     @Test
-    void a_newer_write_of_the_same_replica_pushes_nothing_out_unless_it_replaced_it() {
+    void a_newer_write_of_the_same_replica_removes_only_the_writes_it_replaced() {
         Key key = new Key("key", Key.Type.SET);
         Delta old = new Delta(List.of(new Write(new Dot(1, 1), key, new byte[] {1})), List.of(), CausalContext.EMPTY);
         Delta newer = new Delta(List.of(new Write(new Dot(1, 5), key, new byte[] {1})), List.of(), CausalContext.EMPTY);
         Delta removal = new Delta(List.of(), List.of(), CausalContext.of(new Dot(1, 5)));
 
-        Shard normalised = joined(Shard.EMPTY, old, newer, new Delta(List.of(), List.of(), old.context()), removal);
+        Shard normalized = joined(Shard.EMPTY, old, newer, new Delta(List.of(), List.of(), old.context()), removal);
 
         assertThat(joined(Shard.EMPTY, old, newer, removal))
                 .isEqualTo(joined(Shard.EMPTY, newer, removal, old))
-                .isNotEqualTo(normalised);
+                .isNotEqualTo(normalized);
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SortedTreeTest {
     @Test
-    void a_tree_is_the_set_of_its_items_and_a_snapshot_stays() {
+    void a_tree_behaves_like_a_sorted_set_and_snapshots_do_not_change() {
         for (int seed = 0; seed < 20; seed++) {
             Random random = new Random(seed);
             int range = 1 + random.nextInt(3000);
@@ -40,7 +40,7 @@ class SortedTreeTest {
     }
 
     @Test
-    void a_tree_of_a_list_can_be_changed_like_any_other() {
+    void a_tree_built_from_a_list_can_be_modified_like_any_other() {
         for (int size : new int[] {0, 1, 64, 65, 4096, 4097, 10_000}) {
             List<Integer> items = new ArrayList<>();
             for (int item = 0; item < size; item++) {
@@ -61,7 +61,7 @@ class SortedTreeTest {
     }
 
     @Test
-    void a_visit_starts_where_it_is_told_and_ends_when_it_is_told() {
+    void iteration_starts_at_the_given_item_and_stops_when_the_visitor_returns_false() {
         SortedTree<Integer> tree = SortedTree.empty(Integer::compare);
         for (int item = 0; item < 1000; item += 2) {
             tree = tree.with(item);
@@ -77,7 +77,7 @@ class SortedTreeTest {
     }
 
     @Test
-    void what_differs_between_two_trees_is_found_without_looking_at_what_they_share() {
+    void comparing_two_trees_skips_their_shared_nodes() {
         for (int seed = 0; seed < 20; seed++) {
             Random random = new Random(seed);
             int[] comparisons = {0};

@@ -21,21 +21,21 @@ class LogRecordTest {
                     + "010000000000000007" + "01010102");
 
     @Test
-    void the_stored_format_stays_as_it_is() {
+    void the_storage_format_is_stable() {
         Write write = new Write(new Dot(7, 2), new Key("k", Key.Type.SET), new byte[] {42});
         LogRecord.Part part = new LogRecord.Part(
                 5, new Delta(List.of(write), List.of(), CausalContext.EMPTY), CausalContext.of(7, 1, 3));
-        LogRecord record = new LogRecord(true, true, Prefixes.parse("keys", List.of("k")), List.of(part));
+        LogRecord record = new LogRecord(true, true, DurableKeyPrefixes.parse("keys", List.of("k")), List.of(part));
 
-        assertThat(record.encoded()).isEqualTo(FORMAT_1);
-        assertThat(LogRecord.decoded(FORMAT_1)).isEqualTo(record);
+        assertThat(record.encode()).isEqualTo(FORMAT_1);
+        assertThat(LogRecord.decode(FORMAT_1)).isEqualTo(record);
     }
 
     @Test
-    void a_record_that_is_cut_short_is_refused() {
+    void a_truncated_record_is_rejected() {
         for (int length = 0; length < FORMAT_1.length; length++) {
             byte[] part = Arrays.copyOf(FORMAT_1, length);
-            assertThatThrownBy(() -> LogRecord.decoded(part)).isInstanceOf(MalformedFrameException.class);
+            assertThatThrownBy(() -> LogRecord.decode(part)).isInstanceOf(MalformedFrameException.class);
         }
     }
 }

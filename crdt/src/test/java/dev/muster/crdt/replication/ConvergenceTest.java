@@ -22,7 +22,7 @@ class ConvergenceTest {
     private static final int SEEDS_FOR_A_BUG = 200;
 
     @Test
-    void replicas_become_equal_and_lose_no_write_under_loss_duplication_reordering_and_partition() {
+    void replicas_converge_and_lose_no_write_under_loss_duplication_reordering_and_partition() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             Schedule schedule = new Schedule(seed);
             schedule.writeThroughAPartition();
@@ -32,7 +32,7 @@ class ConvergenceTest {
 
     @Test
     @Tag("slow")
-    void replicas_become_equal_while_nodes_crash_restart_and_join() {
+    void replicas_converge_while_nodes_crash_restart_and_join() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             Schedule schedule = new Schedule(seed);
             schedule.writeThroughCrashesAndJoins();
@@ -42,7 +42,7 @@ class ConvergenceTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_broken_rule_is_noticed(Bug bug) {
+    void the_simulation_detects_a_deliberately_broken_protocol(Bug bug) {
         int noticed = 0;
         for (int seed = 0; seed < SEEDS_FOR_A_BUG && noticed == 0; seed++) {
             Schedule schedule = new Schedule(seed);
@@ -60,7 +60,7 @@ class ConvergenceTest {
 
     /**
      * The four rules, each broken, and what other systems got wrong. Two of their bugs have no place here: there is no buffer that a
-     * neighbour could pin, as what is owed is dots, and the join has nothing to normalise.
+     * neighbor could pin, as what is owed is dots, and the join has nothing to normalize.
      */
     @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
     enum Bug {
@@ -103,8 +103,8 @@ class ConvergenceTest {
         WHAT_NEED_NOT_BE_SENT_ANY_MORE_IS_NOT_TOLD(
                 sending((from, delta) -> new Delta(delta.writes(), delta.replacements(), CausalContext.EMPTY))),
         A_REPLICA_IS_USED_AGAIN(cluster -> cluster.reusesReplicas = true),
-        EVERY_HASH_IS_TRUSTED(cluster ->
-                cluster.sending = (from, message) -> message instanceof Message.Hashes ? new Message.Ack(0) : message);
+        EVERY_HASH_IS_TRUSTED(cluster -> cluster.sending = (from, message) ->
+                message instanceof ReplicationMessage.ShardHashes ? new ReplicationMessage.Ack(0) : message);
 
         private final Consumer<SimulatedCluster> planting;
 
@@ -139,14 +139,15 @@ class ConvergenceTest {
 
         private static SimulatedCluster.Tampering onDeltas(Change change) {
             return (node, message) -> {
-                if (!(message instanceof Message.Deltas deltas)) {
+                if (!(message instanceof ReplicationMessage.Deltas deltas)) {
                     return message;
                 }
-                List<Message.Part> parts = new ArrayList<>();
+                List<ReplicationMessage.ShardDelta> parts = new ArrayList<>();
                 deltas.parts()
-                        .forEach(part -> parts.add(new Message.Part(
-                                part.shard(), change.changed(node.store.shard(part.shard()), part.delta()))));
-                return new Message.Deltas(deltas.number(), parts);
+                        .forEach(shardDelta -> parts.add(new ReplicationMessage.ShardDelta(
+                                shardDelta.shard(),
+                                change.changed(node.store.shard(shardDelta.shard()), shardDelta.delta()))));
+                return new ReplicationMessage.Deltas(deltas.batchId(), parts);
             };
         }
     }

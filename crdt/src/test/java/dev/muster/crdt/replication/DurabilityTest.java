@@ -17,7 +17,7 @@ import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class DurabilityTest {
     private long flushes;
 
     @Test
-    void what_was_flushed_is_there_once_whatever_fails() {
+    void flushed_writes_survive_any_failure_and_count_exactly_once() {
         IntStream.range(0, SEEDS).forEach(seed -> new DurableSchedule(seed).run());
     }
 
@@ -55,7 +55,7 @@ class DurabilityTest {
     @ParameterizedTest
     @Tag("slow")
     @EnumSource
-    void a_broken_rule_is_noticed(Bug bug) {
+    void the_simulation_detects_a_deliberately_broken_protocol(Bug bug) {
         assertThatThrownBy(() -> IntStream.range(0, 200).forEach(seed -> {
                     DurableSchedule schedule = new DurableSchedule(seed);
                     plant(bug, schedule.cluster);
@@ -69,8 +69,9 @@ class DurabilityTest {
         switch (bug) {
             case NO_FENCE -> cluster.log.isFenced = false;
             case A_FLUSH_DOES_NOT_WAIT ->
-                cluster.sending = (from, message) -> message instanceof Message.Persist persist
-                        ? new Message.Persist(persist.number(), Collections.nCopies(Key.SHARDS, 0L))
+                cluster.sending = (from, message) -> message instanceof ReplicationMessage.PersistRequest persistRequest
+                        ? new ReplicationMessage.PersistRequest(
+                                persistRequest.requestId(), Collections.nCopies(Key.SHARDS, 0L))
                         : message;
             case ONLY_THE_SNAPSHOT_IS_READ -> cluster.log.reading = all -> all.subList(0, Math.min(1, all.size()));
             case THE_WRITER_DOES_NOT_READ -> cluster.log.reading = all -> List.of();
@@ -78,9 +79,9 @@ class DurabilityTest {
     }
 
     @Test
-    void a_backup_that_is_restored_under_a_cluster_brings_nothing_back_and_is_brought_up_to_date() {
+    void a_backup_restored_under_a_running_cluster_resurrects_nothing_and_is_updated() {
         add(cluster.node(0), SET, 1);
-        cluster.node(0).store.counter(COUNTER).add(5);
+        cluster.node(0).store.counterSlot(COUNTER).add(5);
         assertThat(isFlushed(0)).isTrue();
         List<byte[]> backup = List.copyOf(cluster.log.records);
         remove(restartAll(), 1);
@@ -92,14 +93,14 @@ class DurabilityTest {
         cluster.network()
                 .afterEach(() -> assertThat(cluster.all())
                         .allMatch(node -> set(node, SET).size() == 0
-                                && node.store.counter(COUNTER).value() <= 5));
+                                && node.store.counterSlot(COUNTER).value() <= 5));
         cluster.runFor(10 * SECOND);
 
-        assertThat(restartAll().store.counter(COUNTER).value()).isEqualTo(5);
+        assertThat(restartAll().store.counterSlot(COUNTER).value()).isEqualTo(5);
     }
 
     @Test
-    void a_change_costs_the_same_beside_a_large_set_and_other_keys_cost_nothing() {
+    void the_stored_size_of_a_change_is_independent_of_set_size_and_non_durable_keys() {
         for (int number = 0; number < 20_000; number++) {
             add(cluster.node(1), SET, number);
             add(cluster.node(1), PASSING, number);
@@ -125,14 +126,15 @@ class DurabilityTest {
         SimulatedCluster.Node node = cluster.node(0);
         for (int count = 0; count < 100; count++) {
             node.store.write(
-                    SET.shard(), shard -> AWSet.in(shard, SET).added(node.id.uid(), new byte[Store.ELEMENT_BYTES]));
+                    SET.shard(),
+                    shard -> AWSet.in(shard, SET).added(node.id.uid(), new byte[CrdtStore.MAX_ELEMENT_BYTES]));
             assertThat(isFlushed(0)).isTrue();
             assertThat(cluster.log.records).hasSizeLessThan(20);
         }
     }
 
     @Test
-    void a_commit_that_was_cut_short_does_not_count() {
+    void an_incomplete_commit_is_ignored() {
         add(cluster.node(0), SET, -1);
         assertThat(isFlushed(0)).isTrue();
         remove(cluster.node(0), -1);
@@ -147,7 +149,7 @@ class DurabilityTest {
     }
 
     @Test
-    void while_the_store_fails_a_flush_does_and_the_write_is_stored_later() {
+    void a_flush_fails_while_the_store_is_down_and_the_write_is_stored_later() {
         cluster.runFor(5 * SECOND);
         cluster.log.failures = 1;
         add(cluster.node(1), SET, 1);
@@ -161,12 +163,12 @@ class DurabilityTest {
     }
 
     @Test
-    void a_prefix_of_any_member_counts_also_for_earlier_writes_and_stays_when_no_member_has_it() {
+    void a_prefix_of_any_member_covers_earlier_writes_and_outlives_that_member() {
         add(cluster.node(1), SET, 1);
         add(cluster.node(1), PASSING, 1);
         assertThat(isFlushed(1)).isTrue();
 
-        cluster.abilities = Abilities.of(Crdts.roles(List.of("pass*")));
+        cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("pass*")));
         cluster.start(3);
         assertThat(isFlushed(3)).isTrue();
         cluster.crash(3);
@@ -177,48 +179,50 @@ class DurabilityTest {
     }
 
     @Test
-    void members_that_do_not_store_get_no_new_message_and_count_nothing_twice_when_they_are_left_alone() {
-        Abilities storing = cluster.abilities;
-        cluster.abilities = Abilities.of(List.of());
+    void non_durable_members_get_no_new_message_types_and_never_count_twice_as_survivors() {
+        MemberCapabilities storing = cluster.capabilities;
+        cluster.capabilities = MemberCapabilities.fromRoles(List.of());
         for (int number = 0; number < 2; number++) {
             cluster.crash(number);
             cluster.start(number);
         }
         cluster.receiving = (at, message) -> {
-            assertThat(message).isNotInstanceOfAny(Message.Persist.class, Message.Persisted.class);
+            assertThat(message)
+                    .isNotInstanceOfAny(ReplicationMessage.PersistRequest.class, ReplicationMessage.PersistAck.class);
             return message;
         };
-        cluster.node(0).store.counter(COUNTER).add(100);
-        cluster.node(2).store.counter(COUNTER).add(10);
+        cluster.node(0).store.counterSlot(COUNTER).add(100);
+        cluster.node(2).store.counterSlot(COUNTER).add(10);
         assertThat(isFlushed(2)).isTrue();
 
         cluster.isolate(2);
-        cluster.node(2).store.counter(COUNTER).add(1);
+        cluster.node(2).store.counterSlot(COUNTER).add(1);
         assertThat(isFlushed(2)).isFalse();
         cluster.crash(2);
         cluster.network().heal();
         cluster.runFor(10 * SECOND);
-        cluster.abilities = storing;
+        cluster.capabilities = storing;
         cluster.start(2);
         cluster.runFor(10 * SECOND);
 
-        assertThat(restartAll().store.counter(COUNTER).value()).isEqualTo(110);
+        assertThat(restartAll().store.counterSlot(COUNTER).value()).isEqualTo(110);
     }
 
     @Test
-    void a_flush_fails_at_once_when_too_many_wait() {
+    void a_flush_fails_immediately_when_too_many_are_waiting() {
         Replicator replicator = cluster.node(1).replicator;
 
-        IntStream.rangeClosed(0, StoredFlushes.MOST)
-                .forEach(number -> replicator.flush(0, number, Level.STORED, Duration.ofDays(1)));
+        IntStream.rangeClosed(0, DurableFlushes.MAX_WAITING_FLUSHES)
+                .forEach(number -> replicator.requestFlush(0, number, Level.STORED, Duration.ofDays(1)));
 
-        assertThat(replicator.ended(0)).containsExactly(new Outcome(StoredFlushes.MOST, 0, 1, false));
+        assertThat(replicator.drainOutcomes(0))
+                .containsExactly(new WaitOutcome(DurableFlushes.MAX_WAITING_FLUSHES, 0, 1, false));
     }
 
     private boolean isFlushed(int number) {
         SimulatedCluster.Node node = cluster.node(number);
-        node.store.flush(node.replicator::written);
-        node.replicator.flush(cluster.network().nowNanos(), ++flushes, Level.STORED, Duration.ofSeconds(10));
+        node.store.drainDirtyShards(node.replicator::onLocalWrite);
+        node.replicator.requestFlush(cluster.network().nowNanos(), ++flushes, Level.STORED, Duration.ofSeconds(10));
         return cluster.end(node).reached() == 1;
     }
 
@@ -231,27 +235,27 @@ class DurabilityTest {
     }
 
     @Test
-    void a_writer_that_was_removed_unawares_stores_nothing_though_it_takes_the_fence_again() {
+    void a_writer_removed_without_noticing_stores_nothing_even_after_retaking_the_fence() {
         SimulatedCluster.Node removed = cluster.node(0);
-        removed.store.counter(COUNTER).add(10);
+        removed.store.counterSlot(COUNTER).add(10);
         assertThat(isFlushed(0)).isTrue();
         cluster.remove(0);
         cluster.runFor(10 * SECOND);
 
-        removed.store.counter(COUNTER).add(1);
+        removed.store.counterSlot(COUNTER).add(1);
         cluster.runFor(10 * SECOND);
         cluster.network().crash(removed.id.address());
         cluster.start(0);
 
-        assertThat(restartAll().store.counter(COUNTER).value()).isEqualTo(10);
+        assertThat(restartAll().store.counterSlot(COUNTER).value()).isEqualTo(10);
     }
 
     @Test
-    void what_a_dead_writer_has_stored_and_not_sent_counts_once_however_long_the_store_fails() {
-        cluster.node(0).store.counter(COUNTER).add(10);
+    void unreplicated_writes_stored_by_a_crashed_writer_count_once_despite_a_store_outage() {
+        cluster.node(0).store.counterSlot(COUNTER).add(10);
         assertThat(isFlushed(0)).isTrue();
         cluster.isolate(0);
-        cluster.node(0).store.counter(COUNTER).add(1);
+        cluster.node(0).store.counterSlot(COUNTER).add(1);
         assertThat(isFlushed(0)).isTrue();
 
         cluster.log.failures = 1;
@@ -261,12 +265,12 @@ class DurabilityTest {
         cluster.log.failures = 0;
         cluster.runFor(20 * SECOND);
 
-        assertThat(cluster.node(2).store.counter(COUNTER).value()).isEqualTo(1);
+        assertThat(cluster.node(2).store.counterSlot(COUNTER).value()).isEqualTo(1);
     }
 
     /** What the start of a node waits for. */
     @Test
-    void nodes_that_start_in_any_order_soon_have_what_was_stored() {
+    void nodes_that_start_in_any_order_promptly_restore_the_stored_data() {
         for (int seed = 0; seed < SEEDS / 6; seed++) {
             Random random = new Random(seed);
             SimulatedCluster starting = DurableSchedule.cluster(seed, 0);
@@ -278,15 +282,15 @@ class DurabilityTest {
                 starting.network()
                         .afterEach(() -> starting.all()
                                 .forEach(node -> node.replicator
-                                        .ended(starting.network().nowNanos())
+                                        .drainOutcomes(starting.network().nowNanos())
                                         .forEach(end -> {
                                             assertThat(end.reached())
                                                     .as("%s at %s", end, node.id)
                                                     .isEqualTo(end.needed());
-                                            ended.add(node.id + " " + end.number());
+                                            ended.add(node.id + " " + end.requestId());
                                             if (ended.containsAll(List.of(node.id + " 1", node.id + " 2"))) {
                                                 assertThat(node.store
-                                                                .counter(COUNTER)
+                                                                .counterSlot(COUNTER)
                                                                 .value())
                                                         .isEqualTo(stored);
                                             }
@@ -294,14 +298,15 @@ class DurabilityTest {
                 Collections.shuffle(order, random);
                 for (int number : order) {
                     Replicator replicator = starting.start(number).replicator;
-                    replicator.catchUp(starting.network().nowNanos(), 1, SessionToken.NONE, Duration.ofSeconds(20));
-                    replicator.catchUp(starting.network().nowNanos(), 2, Level.MAJORITY, Duration.ofSeconds(20));
+                    replicator.requestCatchUp(
+                            starting.network().nowNanos(), 1, SessionToken.NONE, Duration.ofSeconds(20));
+                    replicator.requestCatchUp(starting.network().nowNanos(), 2, Level.MAJORITY, Duration.ofSeconds(20));
                     starting.runFor(random.nextInt(2000) * MILLI);
                 }
                 while (ended.size() < 6) {
                     starting.runFor(SECOND);
                 }
-                starting.all().forEach(node -> node.store.counter(COUNTER).add(1));
+                starting.all().forEach(node -> node.store.counterSlot(COUNTER).add(1));
                 starting.runFor(3 * SECOND);
                 order.forEach(starting::crash);
             }

@@ -61,7 +61,7 @@ final class DurableSchedule {
 
     static SimulatedCluster cluster(int seed, int nodes) {
         SimulatedCluster cluster = new SimulatedCluster(seed, CrdtSettings.lan(), 0);
-        cluster.abilities = Abilities.of(Crdts.roles(List.of("kept")));
+        cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("kept")));
         IntStream.range(0, nodes).forEach(cluster::start);
         return cluster;
     }
@@ -135,10 +135,11 @@ final class DurableSchedule {
             remove(node, earlier);
             add(node, SET, number);
             add(node, PASSING, number);
-            node.store.counter(COUNTER).add(1L << (2 * number));
-            node.store.flush(node.replicator::written);
+            node.store.counterSlot(COUNTER).add(1L << (2 * number));
+            node.store.drainDirtyShards(node.replicator::onLocalWrite);
             if (random.nextInt(4) > 0) {
-                node.replicator.flush(cluster.network().nowNanos(), number, Level.STORED, Duration.ofSeconds(20));
+                node.replicator.requestFlush(
+                        cluster.network().nowNanos(), number, Level.STORED, Duration.ofSeconds(20));
             }
             cluster.runFor(random.nextInt(300) * MILLI);
         }
@@ -147,9 +148,9 @@ final class DurableSchedule {
     private void check() {
         fill();
         cluster.runFor(25 * SECOND);
-        calls.forEach(call -> call.at.replicator.ended(cluster.network().nowNanos()).stream()
+        calls.forEach(call -> call.at.replicator.drainOutcomes(cluster.network().nowNanos()).stream()
                 .filter(end -> end.reached() == end.needed())
-                .forEach(end -> flushed.add((int) end.number())));
+                .forEach(end -> flushed.add((int) end.requestId())));
         assertThat(cluster.areEqual()).as("equal, seed %d", seed).isTrue();
         SimulatedCluster.Node any = cluster.all().get(0);
         for (int number = 0; number < calls.size(); number++) {
@@ -169,7 +170,7 @@ final class DurableSchedule {
                     .as("not durable, %s", what)
                     .isTrue();
         }
-        long counted = (node.store.counter(COUNTER).value() >> (2 * number)) & 3;
+        long counted = (node.store.counterSlot(COUNTER).value() >> (2 * number)) & 3;
         assertThat(counted).as("counted, %s", what).isBetween(flushed.contains(number) ? 1L : 0L, 1L);
         if (flushed.contains(number)) {
             assertThat(set(node, SET).contains(element(number))

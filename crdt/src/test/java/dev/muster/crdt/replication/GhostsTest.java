@@ -28,7 +28,7 @@ class GhostsTest {
     private final Map<NodeId, Presence.Session> last = new TreeMap<>();
 
     @Test
-    void in_a_thousand_restarts_nobody_shows_a_session_of_a_run_that_it_knows_to_be_removed() {
+    void no_node_shows_a_session_of_a_removed_incarnation_across_1000_restarts() {
         cluster.faults(LinkFaults.quiet().withLoss(0.1).withDelay(Delay.between(MILLI, 50 * MILLI)));
         cluster.network().afterEach(() -> cluster.all().forEach(GhostsTest::requireNoGhost));
         SplittableRandom random = new SplittableRandom(1);
@@ -72,7 +72,7 @@ class GhostsTest {
 
     private static void requireNoGhost(SimulatedCluster.Node node) {
         room(node).list().forEach(entry -> {
-            if (node.topics.isGone(entry.node())) {
+            if (node.topics.hasDeparted(entry.node())) {
                 throw new AssertionError(node.id + " shows a session of " + entry.node() + ", which is removed");
             }
         });

@@ -3,15 +3,15 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.keyspace.Slot;
-import dev.muster.crdt.keyspace.Watching;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.KeySlot;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /** What handles need when there is no replicator: reads see what is here. */
-public final class Handles implements Watching.Replication {
+public final class Handles implements HandleContext.Replication {
     private static final CompletionStage<Void> DONE = CompletableFuture.completedFuture(null);
 
     private Handles() {}
@@ -21,12 +21,12 @@ public final class Handles implements Watching.Replication {
         return new Key(name, Key.Type.COUNTER);
     }
 
-    public static Watching watching(Executor executor) {
-        return new Watching(executor, new Handles());
+    public static HandleContext handleContext(Executor executor) {
+        return new HandleContext(executor, new Handles());
     }
 
     @Override
-    public CompletionStage<Void> refresh(int shard, Level level, Duration timeout) {
+    public CompletionStage<Void> syncShard(int shard, Level level, Duration timeout) {
         return DONE;
     }
 
@@ -36,7 +36,7 @@ public final class Handles implements Watching.Replication {
     }
 
     @Override
-    public SessionToken token(Slot slot) {
+    public SessionToken createToken(KeySlot slot) {
         return SessionToken.NONE;
     }
 

@@ -11,7 +11,7 @@ import dev.muster.crdt.AWSet;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
-import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Clusters so large that members pass changes on for each other, in simulation. */
 class RelayTest {
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 2);
-    private static final int NODES = Overlay.MOST_DIRECT + 4;
+    private static final int NODES = PeerOverlay.MAX_FULL_MESH_SIZE + 4;
     private static final int CHANGE_BYTES = 4096;
     private static final int CHANGES = 10;
     private static final LinkFaults LOSSY =
@@ -44,13 +44,13 @@ class RelayTest {
     private record Cost(double copies, long millis, long idleBytes) {}
 
     @Test
-    void no_node_of_a_hundred_sends_more_than_twelve_times_the_change() {
+    void none_of_100_nodes_sends_more_than_12_times_the_size_of_a_change() {
         requireConstantCost(100);
     }
 
     @Test
     @Tag("chaos")
-    void no_node_of_a_thousand_sends_more_than_twelve_times_the_change() {
+    void none_of_1000_nodes_sends_more_than_12_times_the_size_of_a_change() {
         requireConstantCost(1000);
     }
 
@@ -67,25 +67,26 @@ class RelayTest {
     }
 
     @Test
-    void beside_a_member_of_an_earlier_release_each_sends_to_all() {
+    void every_node_sends_to_all_members_if_one_runs_an_earlier_release() {
         start(NODES);
-        cluster.abilities = Abilities.of(List.of());
+        cluster.capabilities = MemberCapabilities.fromRoles(List.of());
         cluster.start(NODES);
 
         assertThat(cost().copies).isGreaterThan(NODES);
     }
 
     @Test
-    void members_that_pass_nothing_on_are_noticed() {
+    void the_test_detects_members_that_do_not_relay() {
         start(NODES);
-        cluster.sending = (from, message) ->
-                message instanceof Message.Deltas && from.id.uid() != 1 ? new Message.Ack(0) : message;
+        cluster.sending = (from, message) -> message instanceof ReplicationMessage.Deltas && from.id.uid() != 1
+                ? new ReplicationMessage.Ack(0)
+                : message;
 
         assertThatThrownBy(this::cost).hasMessageContaining("everywhere");
     }
 
     @Test
-    void changes_go_around_members_that_have_died_unnoticed() {
+    void changes_are_routed_around_members_whose_crash_is_not_yet_detected() {
         start(NODES);
         List<SimulatedCluster.Node> all = cluster.all();
         all.subList(NODES - 7, NODES).forEach(node -> cluster.network().crash(node.id.address()));
@@ -99,9 +100,9 @@ class RelayTest {
 
     @Test
     @Tag("slow")
-    void each_node_shows_what_it_has_seen_while_the_cluster_loses_members_and_shrinks_below_the_size_for_relays() {
+    void each_node_stays_consistent_while_the_cluster_shrinks_below_the_relay_threshold() {
         for (int seed = 0; seed < SEEDS; seed++) {
-            Schedule schedule = new Schedule(seed, Overlay.MOST_DIRECT + (seed % 2 == 0 ? 2 : 6));
+            Schedule schedule = new Schedule(seed, PeerOverlay.MAX_FULL_MESH_SIZE + (seed % 2 == 0 ? 2 : 6));
             schedule.writeThroughAPartition();
             schedule.writeThroughCrashesAndJoins();
             schedule.requireThatAllBecomeEqual();
@@ -109,7 +110,7 @@ class RelayTest {
     }
 
     @Test
-    void flushes_and_catching_up_count_members_that_are_no_peers() {
+    void flushes_and_catch_ups_count_members_that_are_not_peers() {
         start(NODES);
         SimulatedCluster.Node writer = cluster.node(0);
         cluster.isolate(1);
@@ -120,23 +121,23 @@ class RelayTest {
         assertThat(flush(writer, Level.ALL).reached()).isEqualTo(NODES);
 
         SimulatedCluster.Node joiner = cluster.start(NODES);
-        joiner.replicator.catchUp(cluster.network().nowNanos(), 1, Level.ALL, Duration.ofSeconds(20));
+        joiner.replicator.requestCatchUp(cluster.network().nowNanos(), 1, Level.ALL, Duration.ofSeconds(20));
         assertThat(cluster.end(joiner).reached()).isEqualTo(NODES + 1);
         assertThat(DurableSchedule.set(joiner, SET).size()).isEqualTo(1);
     }
 
     @Test
-    void durable_keys_come_back_and_nothing_is_left_of_departed_members_or_of_a_deleted_counter() {
-        cluster.abilities = Abilities.of(Crdts.roles(List.of("*")));
+    void durable_keys_are_restored_and_departed_members_and_deleted_counters_are_collected() {
+        cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("*")));
         start(NODES);
-        cluster.all().forEach(node -> node.store.counter(COUNTER).add(1));
+        cluster.all().forEach(node -> node.store.counterSlot(COUNTER).add(1));
         assertThat(cluster.all()).allMatch(node -> flush(node, Level.STORED).reached() == 1);
 
         IntStream.range(0, NODES).forEach(cluster::crash);
         start(NODES);
         cluster.runFor(10 * SECOND);
         assertThat(cluster.all())
-                .allMatch(node -> node.store.counter(COUNTER).value() == NODES)
+                .allMatch(node -> node.store.counterSlot(COUNTER).value() == NODES)
                 .allMatch(node -> node.store.shard(COUNTER.shard()).size() == 1);
 
         cluster.node(7).store.delete(COUNTER);
@@ -152,10 +153,10 @@ class RelayTest {
         cluster.runFor(4 * SECOND);
     }
 
-    private Outcome flush(SimulatedCluster.Node node, Level level) {
+    private WaitOutcome flush(SimulatedCluster.Node node, Level level) {
         long nowNanos = cluster.network().nowNanos();
-        node.store.flush(node.replicator::written);
-        node.replicator.flush(nowNanos, nowNanos, level, Duration.ofSeconds(5));
+        node.store.drainDirtyShards(node.replicator::onLocalWrite);
+        node.replicator.requestFlush(nowNanos, nowNanos, level, Duration.ofSeconds(5));
         return cluster.end(node);
     }
 
@@ -170,7 +171,7 @@ class RelayTest {
     }
 
     private long spread(int number) {
-        Store store = cluster.node(0).store;
+        CrdtStore store = cluster.node(0).store;
         byte[] element = Arrays.copyOf(DurableSchedule.element(number), CHANGE_BYTES);
         store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
         for (long millis = 10; millis < 5000; millis += 10) {

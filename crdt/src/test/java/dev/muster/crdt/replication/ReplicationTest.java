@@ -10,7 +10,7 @@ import dev.muster.crdt.Level;
 import dev.muster.crdt.PNCounter;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.nio.charset.StandardCharsets;
@@ -57,11 +57,11 @@ class ReplicationTest {
     void without_loss_a_write_is_everywhere_within_two_ticks() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
 
-        cluster.node(0).store.counter(Handles.counter("counter")).add(5);
+        cluster.node(0).store.counterSlot(Handles.counter("counter")).add(5);
         cluster.runFor(41 * MILLI);
 
         assertThat(cluster.areEqual()).isTrue();
-        assertThat(cluster.node(2).store.counter(Handles.counter("counter")).value())
+        assertThat(cluster.node(2).store.counterSlot(Handles.counter("counter")).value())
                 .isEqualTo(5);
     }
 
@@ -96,19 +96,22 @@ class ReplicationTest {
         cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, 5 * MILLI)));
         for (int i = 0; i < 50_000; i++) {
             add(cluster.node(0));
-            cluster.node(i % 3).store.counter(Handles.counter("key" + i % 2000)).add(1);
+            cluster.node(i % 3)
+                    .store
+                    .counterSlot(Handles.counter("key" + i % 2000))
+                    .add(1);
         }
         cluster.runFor(10 * SECOND);
         cluster.sentBytes = 0;
 
         SimulatedCluster.Node joined = cluster.start(3);
-        joined.store.counter(Handles.counter("key7")).add(100);
+        joined.store.counterSlot(Handles.counter("key7")).add(100);
         add(joined);
         cluster.runFor(3 * SECOND);
 
         assertThat(cluster.areEqual()).isTrue();
         assertThat(size(joined)).isEqualTo(50_001);
-        assertThat(cluster.node(0).store.counter(Handles.counter("key7")).value())
+        assertThat(cluster.node(0).store.counterSlot(Handles.counter("key7")).value())
                 .isEqualTo(125);
         assertThat(cluster.sentBytes).as("the elements alone are 1.8 MB").isLessThan(4_000_000);
     }
@@ -119,7 +122,7 @@ class ReplicationTest {
 
         for (int i = 0; i < 100; i++) {
             // Two or three of these nearly fill a message, which then takes one more.
-            byte[] large = new byte[Store.ELEMENT_BYTES - 40];
+            byte[] large = new byte[CrdtStore.MAX_ELEMENT_BYTES - 40];
             large[0] = (byte) i;
             add(cluster.node(0), large);
         }
@@ -129,7 +132,7 @@ class ReplicationTest {
     }
 
     @Test
-    void a_silent_neighbour_costs_nothing_that_grows_and_catches_up_also_with_what_was_removed() {
+    void an_unresponsive_neighbor_costs_bounded_memory_and_catches_up_including_removals() {
         CrdtSettings small = CrdtSettings.lan().withBufferBytes(64 << 10);
         SimulatedCluster cluster = new SimulatedCluster(5, small, 3);
         List<byte[]> elements = new ArrayList<>();
@@ -155,16 +158,16 @@ class ReplicationTest {
     }
 
     @Test
-    void a_few_keys_that_differ_among_many_are_found_for_little() {
+    void a_few_differing_keys_among_many_are_found_with_little_traffic() {
         SimulatedCluster cluster = new SimulatedCluster(6, CrdtSettings.lan(), 3);
         for (int i = 0; i < 20_000; i++) {
-            cluster.node(i % 3).store.counter(Handles.counter("key" + i)).add(1);
+            cluster.node(i % 3).store.counterSlot(Handles.counter("key" + i)).add(1);
         }
         cluster.runFor(10 * SECOND);
         cluster.isolate(2);
         cluster.runFor(SECOND);
         for (int i = 0; i < 10; i++) {
-            cluster.node(0).store.counter(Handles.counter("key" + 7 * i)).add(1);
+            cluster.node(0).store.counterSlot(Handles.counter("key" + 7 * i)).add(1);
         }
         cluster.runFor(10 * SECOND);
         cluster.network().heal();
@@ -177,17 +180,17 @@ class ReplicationTest {
     }
 
     @Test
-    void nothing_is_left_of_a_node_that_is_gone_and_no_value_changes_meanwhile() {
+    void a_departed_node_is_garbage_collected_without_changing_any_value() {
         SimulatedCluster cluster = new SimulatedCluster(7, CrdtSettings.lan(), 3);
         for (int run = 0; run < 5; run++) {
-            cluster.node(2).store.counter(Handles.counter("clicks")).add(10);
+            cluster.node(2).store.counterSlot(Handles.counter("clicks")).add(10);
             cluster.node(2).topics.topic("room").join("ann", Map.of());
             cluster.runFor(SECOND);
             int expected = 10 * (run + 1);
             cluster.network()
                     .afterEach(() -> assertThat(cluster.all().subList(0, 2))
                             .allMatch(node -> node.store
-                                            .counter(Handles.counter("clicks"))
+                                            .counterSlot(Handles.counter("clicks"))
                                             .value()
                                     == expected));
             cluster.crash(2);
@@ -201,19 +204,19 @@ class ReplicationTest {
         Key room = new Key("room", Key.Type.PRESENCE);
         assertThat(cluster.areEqual()).isTrue();
         for (SimulatedCluster.Node node : cluster.all()) {
-            assertThat(node.store.counter(Handles.counter("clicks")).value()).isEqualTo(50);
+            assertThat(node.store.counterSlot(Handles.counter("clicks")).value())
+                    .isEqualTo(50);
             assertThat(node.store.shard(clicks.shard()).key(clicks).contents()).isEqualTo(1);
             assertThat(node.store.shard(room.shard()).key(room).isEmpty()).isTrue();
         }
     }
 
     @Test
-    void
-            nothing_is_left_of_a_deleted_or_reset_counter_but_what_was_counted_since_also_when_the_node_that_did_it_dies() {
+    void reset_and_delete_metadata_is_collected_even_if_the_resetting_node_crashes() {
         Key clicks = Handles.counter("clicks");
         for (int number = 0; number < 3; number++) {
             SimulatedCluster cluster = new SimulatedCluster(number, CrdtSettings.lan(), 3);
-            cluster.all().forEach(node -> node.store.counter(clicks).add(10));
+            cluster.all().forEach(node -> node.store.counterSlot(clicks).add(10));
             cluster.runFor(SECOND);
 
             cluster.node(number).store.delete(clicks);
@@ -225,26 +228,26 @@ class ReplicationTest {
                     .allMatch(
                             node -> node.store.shard(clicks.shard()).key(clicks).isEmpty());
 
-            cluster.all().forEach(node -> node.store.counter(clicks).add(1));
-            cluster.all().get(0).store.reset(cluster.all().get(0).store.counter(clicks));
+            cluster.all().forEach(node -> node.store.counterSlot(clicks).add(1));
+            cluster.all().get(0).store.resetCounter(cluster.all().get(0).store.counterSlot(clicks));
             cluster.runFor(10 * SECOND);
 
             assertThat(cluster.areEqual()).isTrue();
             assertThat(cluster.all())
-                    .allMatch(node -> node.store.counter(clicks).value() == 1);
+                    .allMatch(node -> node.store.counterSlot(clicks).value() == 1);
         }
     }
 
     @Test
-    void what_was_taken_over_is_forgotten_also_while_the_counter_never_rests() {
+    void takeover_metadata_is_collected_even_while_the_counter_is_constantly_updated() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         Key clicks = Handles.counter("clicks");
-        cluster.all().forEach(node -> node.store.counter(clicks).add(10));
+        cluster.all().forEach(node -> node.store.counterSlot(clicks).add(10));
         cluster.runFor(SECOND);
         cluster.crash(2);
 
         for (int step = 0; step < 500; step++) {
-            cluster.all().forEach(node -> node.store.counter(clicks).add(1));
+            cluster.all().forEach(node -> node.store.counterSlot(clicks).add(1));
             cluster.runFor(20 * MILLI);
         }
 
@@ -256,13 +259,13 @@ class ReplicationTest {
     }
 
     @Test
-    void what_a_node_left_is_not_taken_over_twice_when_another_node_becomes_the_first() {
+    void a_departed_node_is_not_taken_over_twice_when_the_first_member_changes() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 0);
         SimulatedCluster.Node first = cluster.start(1);
         SimulatedCluster.Node second = cluster.start(2);
-        cluster.start(3).store.counter(Handles.counter("clicks")).add(10);
+        cluster.start(3).store.counterSlot(Handles.counter("clicks")).add(10);
         cluster.runFor(SECOND);
-        cluster.sending = (from, message) -> isWrittenBy(first, message) ? new Message.Ack(0) : message;
+        cluster.sending = (from, message) -> isWrittenBy(first, message) ? new ReplicationMessage.Ack(0) : message;
         cluster.crash(3);
         cluster.runFor(5 * SECOND);
         Key clicks = new Key("clicks", Key.Type.COUNTER);
@@ -277,13 +280,14 @@ class ReplicationTest {
         cluster.runFor(5 * SECOND);
 
         assertThat(cluster.areEqual()).isTrue();
-        assertThat(newFirst.store.counter(Handles.counter("clicks")).value()).isEqualTo(10);
+        assertThat(newFirst.store.counterSlot(Handles.counter("clicks")).value())
+                .isEqualTo(10);
     }
 
-    private static boolean isWrittenBy(SimulatedCluster.Node node, Message message) {
-        return message instanceof Message.Deltas deltas
+    private static boolean isWrittenBy(SimulatedCluster.Node node, ReplicationMessage message) {
+        return message instanceof ReplicationMessage.Deltas deltas
                 && deltas.parts().stream()
-                        .flatMap(part -> part.delta().writes().stream())
+                        .flatMap(shardDelta -> shardDelta.delta().writes().stream())
                         .anyMatch(write -> write.replica() == node.id.uid());
     }
 
@@ -294,7 +298,7 @@ class ReplicationTest {
     }
 
     @Test
-    void a_node_that_closes_has_handed_over_once_all_have_acknowledged_also_when_messages_are_lost() {
+    void a_closing_node_is_drained_once_all_have_acknowledged_despite_message_loss() {
         for (int seed = 0; seed < 50; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(seed, CrdtSettings.lan(), 3);
             cluster.faults(LinkFaults.quiet().withLoss(0.2).withDelay(Delay.between(MILLI, 5 * MILLI)));
@@ -305,8 +309,8 @@ class ReplicationTest {
             }
 
             cluster.node(0).close();
-            assertThat(cluster.node(0).replicator.hasHandedOver()).isFalse();
-            for (int step = 0; step < 5000 && !cluster.node(0).replicator.hasHandedOver(); step++) {
+            assertThat(cluster.node(0).replicator.isFullyDrained()).isFalse();
+            for (int step = 0; step < 5000 && !cluster.node(0).replicator.isFullyDrained(); step++) {
                 cluster.runFor(20 * MILLI);
             }
 
@@ -316,12 +320,12 @@ class ReplicationTest {
     }
 
     @Test
-    void what_was_lost_is_sent_again_while_later_writes_arrive() {
+    void a_lost_batch_is_resent_while_later_writes_keep_arriving() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 2);
         String writer = cluster.node(0).id.address();
         String reader = cluster.node(1).id.address();
         cluster.runFor(4 * SECOND);
-        cluster.network().every(writer, 50 * MILLI, now -> add(cluster.node(0)));
+        cluster.network().schedulePeriodicTimer(writer, 50 * MILLI, now -> add(cluster.node(0)));
         cluster.runFor(SECOND);
         cluster.network().cut(writer, reader);
         cluster.runFor(100 * MILLI);
@@ -333,17 +337,17 @@ class ReplicationTest {
     }
 
     @Test
-    void a_node_without_neighbours_has_nothing_to_hand_over() {
+    void a_node_without_neighbors_is_drained_immediately() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 1);
         add(cluster.node(0));
 
         cluster.node(0).close();
 
-        assertThat(cluster.node(0).replicator.hasHandedOver()).isTrue();
+        assertThat(cluster.node(0).replicator.isFullyDrained()).isTrue();
     }
 
     @Test
-    void a_flush_ends_when_enough_members_have_all_that_was_written() {
+    void a_flush_completes_when_enough_members_have_all_writes() {
         SimulatedCluster cluster = new SimulatedCluster(8, CrdtSettings.lan(), 5);
         cluster.faults(LinkFaults.quiet().withLoss(0.3).withDelay(Delay.between(MILLI, 50 * MILLI)));
         SimulatedCluster.Node writer = cluster.node(0);
@@ -351,9 +355,9 @@ class ReplicationTest {
         for (Level level : List.of(Level.LOCAL, Level.MAJORITY, Level.atLeast(4), Level.ALL)) {
             byte[] element = add(writer);
             writer.tick(cluster.network().nowNanos());
-            writer.replicator.flush(cluster.network().nowNanos(), 1, level, Duration.ofSeconds(30));
+            writer.replicator.requestFlush(cluster.network().nowNanos(), 1, level, Duration.ofSeconds(30));
 
-            Outcome outcome = cluster.end(writer);
+            WaitOutcome outcome = cluster.end(writer);
 
             assertThat(outcome.needed()).isEqualTo(level.needed(5));
             assertThat(outcome.reached()).isEqualTo(outcome.needed());
@@ -366,7 +370,7 @@ class ReplicationTest {
 
     @Test
     @Tag("slow")
-    void a_new_node_has_caught_up_when_it_has_all_that_the_others_have_while_they_go_on_writing() {
+    void a_new_node_catches_up_while_the_others_keep_writing() {
         for (int seed = 0; seed < 50; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(seed, CrdtSettings.lan(), 3);
             cluster.faults(LinkFaults.quiet().withLoss(0.1).withDelay(Delay.between(MILLI, 20 * MILLI)));
@@ -377,12 +381,12 @@ class ReplicationTest {
             }
             cluster.runFor(10 * SECOND);
             SimulatedCluster.Node writer = cluster.node(0);
-            cluster.network().every(writer.id.address(), 100 * MILLI, now -> add(writer));
+            cluster.network().schedulePeriodicTimer(writer.id.address(), 100 * MILLI, now -> add(writer));
             SimulatedCluster.Node added = cluster.start(3);
             cluster.start(4);
 
-            added.replicator.catchUp(cluster.network().nowNanos(), 1, Level.MAJORITY, Duration.ofSeconds(20));
-            Outcome outcome = cluster.end(added);
+            added.replicator.requestCatchUp(cluster.network().nowNanos(), 1, Level.MAJORITY, Duration.ofSeconds(20));
+            WaitOutcome outcome = cluster.end(added);
 
             assertThat(outcome.reached()).as("seed %d", seed).isEqualTo(3);
             assertThat(size(added)).as("seed %d", seed).isGreaterThanOrEqualTo(60);
@@ -390,7 +394,7 @@ class ReplicationTest {
     }
 
     @Test
-    void what_a_majority_has_is_read_from_any_majority() {
+    void a_write_flushed_to_a_majority_is_read_from_any_majority() {
         for (int seed = 0; seed < 100; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(seed, CrdtSettings.lan(), 5);
             cluster.faults(LinkFaults.quiet().withLoss(0.3).withDelay(Delay.between(MILLI, 50 * MILLI)));
@@ -398,13 +402,13 @@ class ReplicationTest {
             SimulatedCluster.Node reader = cluster.node(1);
             byte[] element = add(writer);
             writer.tick(0);
-            writer.replicator.flush(0, 1, Level.MAJORITY, Duration.ofSeconds(30));
+            writer.replicator.requestFlush(0, 1, Level.MAJORITY, Duration.ofSeconds(30));
             assertThat(cluster.end(writer).reached()).isEqualTo(3);
             cluster.network().cut(writer.id.address(), reader.id.address());
 
-            reader.replicator.read(
+            reader.replicator.requestRead(
                     cluster.network().nowNanos(), 1, Level.MAJORITY, Duration.ofSeconds(30), LARGE.shard());
-            Outcome outcome = cluster.end(reader);
+            WaitOutcome outcome = cluster.end(reader);
 
             assertThat(outcome.reached()).as("seed %d", seed).isEqualTo(3);
             assertThat(AWSet.in(reader.store.shard(LARGE.shard()), LARGE).contains(element))
@@ -414,18 +418,19 @@ class ReplicationTest {
     }
 
     @Test
-    void a_member_that_is_stale_is_repaired_by_the_read_of_another_also_by_an_answer_that_came_too_late() {
+    void a_read_repairs_a_stale_member_even_if_its_reply_is_late() {
         SimulatedCluster cluster = new SimulatedCluster(3, CrdtSettings.lan(), 4);
         cluster.runFor(4 * SECOND);
         SimulatedCluster.Node stale = cluster.node(1);
         SimulatedCluster.Node reader = cluster.node(2);
         cluster.network().cut(cluster.node(0).id.address(), stale.id.address());
-        cluster.network().faults(stale.id.address(), reader.id.address(), slow());
+        cluster.network().setFaults(stale.id.address(), reader.id.address(), slow());
         byte[] element = add(cluster.node(0));
         cluster.runFor(60 * MILLI);
         assertThat(List.of(size(stale), size(reader))).containsExactly(0, 1);
 
-        reader.replicator.read(cluster.network().nowNanos(), 1, Level.MAJORITY, Duration.ofSeconds(1), LARGE.shard());
+        reader.replicator.requestRead(
+                cluster.network().nowNanos(), 1, Level.MAJORITY, Duration.ofSeconds(1), LARGE.shard());
         reader.tick(cluster.network().nowNanos());
         assertThat(cluster.end(reader).reached()).isEqualTo(3);
         assertThat(size(stale)).as("when the read has ended").isZero();
@@ -440,48 +445,49 @@ class ReplicationTest {
     }
 
     @Test
-    void a_read_sends_a_question_and_an_answer_for_each_member_and_no_data_when_nobody_is_stale() {
+    void a_read_costs_one_query_and_reply_per_member_and_no_data_if_none_is_stale() {
         SimulatedCluster cluster = new SimulatedCluster(3, CrdtSettings.lan(), 3);
         add(cluster.node(0));
         cluster.runFor(4 * SECOND);
-        List<Message> sent = new ArrayList<>();
+        List<ReplicationMessage> sent = new ArrayList<>();
         cluster.sending = (from, message) -> {
             sent.add(message);
             return message;
         };
 
-        cluster.node(1).replicator.read(cluster.network().nowNanos(), 1, Level.LOCAL, Duration.ofSeconds(1), 0);
+        cluster.node(1).replicator.requestRead(cluster.network().nowNanos(), 1, Level.LOCAL, Duration.ofSeconds(1), 0);
         cluster.node(1).tick(cluster.network().nowNanos());
         cluster.end(cluster.node(1));
         cluster.node(1)
                 .replicator
-                .read(cluster.network().nowNanos(), 2, Level.ALL, Duration.ofSeconds(1), LARGE.shard());
+                .requestRead(cluster.network().nowNanos(), 2, Level.ALL, Duration.ofSeconds(1), LARGE.shard());
         assertThat(cluster.end(cluster.node(1)).reached()).isEqualTo(3);
         cluster.runFor(100 * MILLI);
 
-        sent.removeIf(message -> message instanceof Message.Summary);
+        sent.removeIf(message -> message instanceof ReplicationMessage.Summary);
         assertThat(sent)
                 .hasSize(4)
-                .allMatch(message -> message instanceof Message.Ask || message instanceof Message.Told);
+                .allMatch(message -> message instanceof ReplicationMessage.ContextQuery
+                        || message instanceof ReplicationMessage.ContextReply);
     }
 
     @Test
-    void a_level_that_cannot_be_reached_fails_in_time_or_at_once() {
+    void an_unreachable_level_fails_on_timeout_or_immediately() {
         SimulatedCluster cluster = new SimulatedCluster(9, CrdtSettings.lan(), 3);
         SimulatedCluster.Node node = cluster.node(0);
         cluster.isolate(0);
         add(node);
         node.tick(0);
 
-        node.replicator.flush(0, 1, Level.atLeast(4), Duration.ofSeconds(2));
-        assertThat(node.replicator.ended(0)).containsExactly(new Outcome(1, 1, 4, true));
-        node.replicator.flush(0, 2, Level.MAJORITY, Duration.ofSeconds(2));
-        node.replicator.read(0, 3, Level.ALL, Duration.ofSeconds(2), 0);
+        node.replicator.requestFlush(0, 1, Level.atLeast(4), Duration.ofSeconds(2));
+        assertThat(node.replicator.drainOutcomes(0)).containsExactly(new WaitOutcome(1, 1, 4, true));
+        node.replicator.requestFlush(0, 2, Level.MAJORITY, Duration.ofSeconds(2));
+        node.replicator.requestRead(0, 3, Level.ALL, Duration.ofSeconds(2), 0);
 
         cluster.runFor(2 * SECOND - 1);
-        assertThat(node.replicator.ended(cluster.network().nowNanos())).isEmpty();
+        assertThat(node.replicator.drainOutcomes(cluster.network().nowNanos())).isEmpty();
         cluster.runFor(1);
-        assertThat(node.replicator.ended(cluster.network().nowNanos()))
-                .containsExactly(new Outcome(2, 1, 2, false), new Outcome(3, 1, 3, false));
+        assertThat(node.replicator.drainOutcomes(cluster.network().nowNanos()))
+                .containsExactly(new WaitOutcome(2, 1, 2, false), new WaitOutcome(3, 1, 3, false));
     }
 }

@@ -9,7 +9,7 @@ import dev.muster.crdt.OperationLog;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
-import dev.muster.crdt.keyspace.Store;
+import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ final class Schedule {
                 .withLoss(random.nextDouble() * 0.4)
                 .withDuplication(0.2)
                 .withDelay(Delay.between(1000, (1 + random.nextInt(300)) * MILLI)));
-        int every = firstNodes > Overlay.MOST_DIRECT ? firstNodes : 1;
+        int every = firstNodes > PeerOverlay.MAX_FULL_MESH_SIZE ? firstNodes : 1;
         cluster.network().afterEach(() -> {
             if (events++ % every == 0) {
                 check();
@@ -94,7 +94,7 @@ final class Schedule {
         for (int i = 0; i < count; i++) {
             String name = NAMES.get(random.nextInt(NAMES.size()));
             List<SimulatedCluster.Node> nodes = cluster.all();
-            Store store = nodes.get(random.nextInt(nodes.size())).store;
+            CrdtStore store = nodes.get(random.nextInt(nodes.size())).store;
             store.write(shardOf(name), now -> logs.get(name).write(now, store.replica(), random));
             cluster.runFor(random.nextInt(40) * MILLI);
         }
@@ -114,7 +114,7 @@ final class Schedule {
     }
 
     private boolean isEverythingAcknowledged() {
-        return cluster.all().stream().allMatch(node -> node.replicator.hasHandedOver());
+        return cluster.all().stream().allMatch(node -> node.replicator.isFullyDrained());
     }
 
     private void check() {

@@ -38,24 +38,24 @@ class SessionTest {
     }
 
     private static SessionToken token(SimulatedCluster.Node node) {
-        return SessionToken.parse(node.store.token(node.store.slot(CART)).toString());
+        return SessionToken.parse(node.store.createToken(node.store.slot(CART)).toString());
     }
 
-    private static Outcome catchUp(SimulatedCluster cluster, SimulatedCluster.Node node, SessionToken token) {
-        SessionToken missing = node.store.missing(token);
+    private static WaitOutcome catchUp(SimulatedCluster cluster, SimulatedCluster.Node node, SessionToken token) {
+        SessionToken missing = node.store.missingPartOf(token);
         if (missing.equals(SessionToken.NONE)) {
-            return new Outcome(1, 0, 0, false);
+            return new WaitOutcome(1, 0, 0, false);
         }
-        node.replicator.catchUp(cluster.network().nowNanos(), 1, missing, TIMEOUT);
+        node.replicator.requestCatchUp(cluster.network().nowNanos(), 1, missing, TIMEOUT);
         return cluster.end(node);
     }
 
-    private static boolean isReached(Outcome outcome) {
+    private static boolean isReached(WaitOutcome outcome) {
         return outcome.reached() >= outcome.needed();
     }
 
     @Test
-    void who_shows_a_token_reads_what_he_has_read_and_written_on_whatever_node() {
+    void a_token_gives_read_your_writes_and_monotonic_reads_on_any_node() {
         int behind = 0;
         for (int seed = 0; seed < 5; seed++) {
             Random random = new Random(seed);
@@ -86,22 +86,22 @@ class SessionTest {
     }
 
     @Test
-    void what_was_counted_right_before_is_covered() {
+    void a_token_covers_unflushed_counter_additions() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 2);
         cluster.runFor(4 * SECOND);
-        CounterSlot clicks = cluster.node(0).store.counter(Handles.counter("clicks"));
+        CounterSlot clicks = cluster.node(0).store.counterSlot(Handles.counter("clicks"));
 
         clicks.add(5);
-        SessionToken token = cluster.node(0).store.token(clicks);
+        SessionToken token = cluster.node(0).store.createToken(clicks);
 
-        assertThat(cluster.node(1).store.missing(token)).isNotEqualTo(SessionToken.NONE);
+        assertThat(cluster.node(1).store.missingPartOf(token)).isNotEqualTo(SessionToken.NONE);
         assertThat(isReached(catchUp(cluster, cluster.node(1), token))).isTrue();
-        assertThat(cluster.node(1).store.counter(Handles.counter("clicks")).value())
+        assertThat(cluster.node(1).store.counterSlot(Handles.counter("clicks")).value())
                 .isEqualTo(5);
     }
 
     @Test
-    void a_member_that_cannot_reach_the_writer_gets_it_from_another() {
+    void a_member_that_cannot_reach_the_writer_fetches_the_writes_from_another() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         cluster.runFor(4 * SECOND);
         cluster.network().cut(cluster.node(0).id.address(), cluster.node(1).id.address());
@@ -118,7 +118,7 @@ class SessionTest {
     }
 
     @Test
-    void a_token_stays_small_however_many_nodes_have_gone_and_a_new_node_answers_it_only_when_it_has_theirs() {
+    void a_token_omits_departed_nodes_and_a_new_node_waits_until_it_has_their_writes() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         for (int run = 0; run < 20; run++) {
             add(cluster.node(2), run);
@@ -138,7 +138,7 @@ class SessionTest {
     }
 
     @Test
-    void what_was_lost_with_its_node_or_with_its_cluster_is_said_to_be_and_not_waited_for() {
+    void writes_lost_with_their_node_or_cluster_are_reported_as_lost_without_waiting() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         cluster.runFor(4 * SECOND);
         add(cluster.node(2), 1);
@@ -146,9 +146,9 @@ class SessionTest {
         cluster.crash(2);
         long before = cluster.network().nowNanos();
 
-        Outcome lost = catchUp(cluster, cluster.node(0), unsent);
+        WaitOutcome lost = catchUp(cluster, cluster.node(0), unsent);
 
-        assertThat(lost).isEqualTo(new Outcome(1, 0, 1, true));
+        assertThat(lost).isEqualTo(new WaitOutcome(1, 0, 1, true));
         assertThat(cluster.network().nowNanos() - before).isLessThan(5 * SECOND);
 
         SimulatedCluster another = new SimulatedCluster(2, CrdtSettings.lan(), 0);
@@ -156,12 +156,12 @@ class SessionTest {
         add(another.node(1), 1);
         cluster.runFor(5 * SECOND);
 
-        assertThat(catchUp(cluster, cluster.node(0), token(another.node(1))).isHopeless())
+        assertThat(catchUp(cluster, cluster.node(0), token(another.node(1))).isUnsatisfiable())
                 .isTrue();
     }
 
     @Test
-    void tokens_that_somebody_made_up_wait_in_bounded_number_and_cost_little() {
+    void forged_tokens_wait_in_bounded_numbers_and_cause_little_traffic() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         cluster.runFor(4 * SECOND);
         SimulatedCluster.Node node = cluster.node(0);
@@ -173,13 +173,13 @@ class SessionTest {
         cluster.sentFrames = 0;
 
         for (int number = 0; number < 1500; number++) {
-            node.replicator.catchUp(cluster.network().nowNanos(), number, forged, TIMEOUT);
+            node.replicator.requestCatchUp(cluster.network().nowNanos(), number, forged, TIMEOUT);
         }
         cluster.runFor(2 * SECOND);
 
-        assertThat(node.replicator.ended(cluster.network().nowNanos()))
+        assertThat(node.replicator.drainOutcomes(cluster.network().nowNanos()))
                 .hasSize(1500 - 4)
-                .containsOnlyOnce(new Outcome(4, 0, Key.SHARDS, false));
+                .containsOnlyOnce(new WaitOutcome(4, 0, Key.SHARDS, false));
         assertThat(cluster.sentFrames).isLessThan(5 * Key.SHARDS);
     }
 }

@@ -4,8 +4,8 @@ import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.keyspace.Store;
-import dev.muster.crdt.presence.Topics;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.faults.LinkFaults;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
@@ -36,7 +36,7 @@ public final class SimulatedCluster {
 
     /** What becomes of a message at a node. */
     interface Tampering {
-        Message tampered(Node at, Message message);
+        ReplicationMessage tampered(Node at, ReplicationMessage message);
     }
 
     /** Before it is sent. */
@@ -49,11 +49,11 @@ public final class SimulatedCluster {
     boolean reusesReplicas;
 
     /** Of the nodes that start from now on. */
-    Abilities abilities = Abilities.of(Crdts.roles(List.of()));
+    MemberCapabilities capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of()));
 
     final SimulatedLog log;
     private final Map<Long, NodeId> ids = new HashMap<>();
-    private final Map<NodeId, Abilities> abilitiesOf = new HashMap<>();
+    private final Map<NodeId, MemberCapabilities> abilitiesOf = new HashMap<>();
 
     long sentBytes;
     long sentFrames;
@@ -102,7 +102,8 @@ public final class SimulatedCluster {
 
     private void run(Node node) {
         network.start(node.id.address(), node::receive);
-        network.every(node.id.address(), settings.flushInterval().toNanos(), node::tick);
+        network.schedulePeriodicTimer(
+                node.id.address(), settings.flushInterval().toNanos(), node::tick);
     }
 
     /** Ends a node without a word; the others hear of it one after another. */
@@ -117,7 +118,7 @@ public final class SimulatedCluster {
         nodes.remove(dead.id.address());
         long delay = SECOND;
         for (Node other : nodes.values()) {
-            network.after(other.id.address(), delay, () -> other.hears(new MembershipEvent.Removed(dead.id)));
+            network.scheduleTimer(other.id.address(), delay, () -> other.hears(new MembershipEvent.Removed(dead.id)));
             delay += Math.min(30 * MILLI, SECOND / nodes.size());
         }
     }
@@ -131,7 +132,7 @@ public final class SimulatedCluster {
     }
 
     public void faults(LinkFaults faults) {
-        network.faults(faults);
+        network.setFaults(faults);
     }
 
     public void runFor(long nanos) {
@@ -147,9 +148,9 @@ public final class SimulatedCluster {
     }
 
     /** Runs until the first request of a node has ended. */
-    Outcome end(Node node) {
+    WaitOutcome end(Node node) {
         for (int step = 0; step < 30_000; step++) {
-            List<Outcome> ended = node.replicator.ended(network.nowNanos());
+            List<WaitOutcome> ended = node.replicator.drainOutcomes(network.nowNanos());
             if (!ended.isEmpty()) {
                 return ended.get(0);
             }
@@ -159,7 +160,7 @@ public final class SimulatedCluster {
     }
 
     public boolean areEqual() {
-        Store first = all().get(0).store;
+        CrdtStore first = all().get(0).store;
         for (int number = 0; number < Key.SHARDS; number++) {
             for (Node node : nodes.values()) {
                 if (!node.store.shard(number).equals(first.shard(number))) {
@@ -173,8 +174,8 @@ public final class SimulatedCluster {
     /** One run of one process. */
     public final class Node {
         public final NodeId id;
-        public final Store store;
-        final Topics topics;
+        public final CrdtStore store;
+        final PresenceTopics topics;
         public final Replicator replicator;
         long ownSentBytes;
         private KnownMembers known = KnownMembers.EMPTY;
@@ -182,26 +183,27 @@ public final class SimulatedCluster {
         Node(NodeId id) {
             this.id = id;
             ids.put(id.uid(), id);
-            abilitiesOf.put(id, abilities);
-            this.store = new Store(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
-            this.topics =
-                    new Topics(id, store, Handles.watching(Runnable::run), settings.hideAfter(), network::nowNanos);
+            abilitiesOf.put(id, capabilities);
+            this.store =
+                    new CrdtStore(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
+            this.topics = new PresenceTopics(
+                    id, store, Handles.handleContext(Runnable::run), settings.hideAfter(), network::nowNanos);
             this.replicator = new Replicator(id, store, settings, new SplittableRandom(id.uid()));
         }
 
         void hears(MembershipEvent event) {
-            known = known.after(event);
-            SortedMap<NodeId, Abilities> members = new TreeMap<>();
-            known.present().forEach(node -> members.put(node, abilitiesOf.get(node)));
-            replicator.members(network.nowNanos(), members);
-            topics.changed(network.nowNanos(), event);
+            known = known.updatedWith(event);
+            SortedMap<NodeId, MemberCapabilities> members = new TreeMap<>();
+            known.current().forEach(node -> members.put(node, abilitiesOf.get(node)));
+            replicator.onMembersChanged(network.nowNanos(), members);
+            topics.onMembershipEvent(network.nowNanos(), event);
         }
 
         void tick(long nowNanos) {
             topics.tick(nowNanos);
-            store.flush(replicator::written);
+            store.drainDirtyShards(replicator::onLocalWrite);
             replicator.tick(nowNanos).forEach(this::send);
-            replicator.logTask(nowNanos).ifPresent(task -> task.handledBy(log.at(this)));
+            replicator.nextLogTask(nowNanos).ifPresent(task -> task.dispatchTo(log.at(this)));
         }
 
         /** The last tick and the handing over; the node stays to be asked. */
@@ -211,7 +213,7 @@ public final class SimulatedCluster {
         }
 
         private void receive(String from, byte[] frame) {
-            Envelope envelope = Frames.decoded(frame);
+            Envelope envelope = ReplicationCodec.decode(frame);
             if (envelope.to() == id.uid()) {
                 replicator
                         .receive(
@@ -222,16 +224,16 @@ public final class SimulatedCluster {
             }
         }
 
-        private void send(Send send) {
-            byte[] frame =
-                    Frames.encoded(new Envelope(id.uid(), send.to().uid(), sending.tampered(this, send.message())));
+        private void send(AddressedMessage outgoing) {
+            byte[] frame = ReplicationCodec.encode(
+                    new Envelope(id.uid(), outgoing.to().uid(), sending.tampered(this, outgoing.message())));
             sentFrames++;
             ownSentBytes += frame.length;
             sentBytes += frame.length;
-            if (frame.length > Frames.FRAME_BYTES) {
+            if (frame.length > ReplicationCodec.MAX_FRAME_BYTES) {
                 throw new AssertionError("a frame must fit, had " + frame.length + " bytes");
             }
-            network.send(id.address(), send.to().address(), frame);
+            network.send(id.address(), outgoing.to().address(), frame);
         }
     }
 }

@@ -2,9 +2,9 @@ package dev.muster.crdt.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.crdt.durable.Commit;
+import dev.muster.crdt.durable.LogCommit;
 import dev.muster.crdt.durable.LogTask;
-import dev.muster.crdt.durable.StoredState;
+import dev.muster.crdt.durable.ReplayedLog;
 import dev.muster.simulation.VirtualNetwork;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,26 +39,27 @@ final class SimulatedLog {
     LogTask.Handler at(SimulatedCluster.Node node) {
         return new LogTask.Handler() {
             @Override
-            public void open() {
+            public void openLog() {
                 attempt(
                         node,
                         () -> {
                             holder = node.id.uid();
                             return true;
                         },
-                        () -> node.replicator.logOpened(network.nowNanos(), StoredState.of(reading.apply(records))));
+                        () -> node.replicator.onLogOpened(
+                                network.nowNanos(), ReplayedLog.replay(reading.apply(records))));
             }
 
             @Override
-            public void append(Commit commit) {
+            public void appendToLog(LogCommit commit) {
                 appendFrom(node, commit, 0);
             }
         };
     }
 
-    private void appendFrom(SimulatedCluster.Node node, Commit commit, int number) {
-        if (number < commit.size()) {
-            byte[] record = commit.record(number);
+    private void appendFrom(SimulatedCluster.Node node, LogCommit commit, int number) {
+        if (number < commit.recordCount()) {
+            byte[] record = commit.encodeRecord(number);
             assertThat(record.length).isLessThan(512 << 10);
             writtenBytes += record.length;
             attempt(
@@ -68,17 +69,17 @@ final class SimulatedLog {
             return;
         }
         if (commit.isSnapshot()) {
-            records.subList(0, records.size() - commit.size()).clear();
+            records.subList(0, records.size() - commit.recordCount()).clear();
         }
-        node.replicator.logAppended(commit);
+        node.replicator.onLogAppended(commit);
     }
 
     private void attempt(SimulatedCluster.Node node, BooleanSupplier work, Runnable then) {
-        network.after(node.id.address(), (1 + random.nextInt(30)) * SimulatedCluster.MILLI, () -> {
+        network.scheduleTimer(node.id.address(), (1 + random.nextInt(30)) * SimulatedCluster.MILLI, () -> {
             if (random.nextDouble() >= failures && work.getAsBoolean() && random.nextDouble() >= failures) {
                 then.run();
             } else {
-                node.replicator.logFailed(network.nowNanos());
+                node.replicator.onLogFailed(network.nowNanos());
             }
         });
     }

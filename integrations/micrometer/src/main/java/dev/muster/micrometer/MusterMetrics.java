@@ -18,10 +18,10 @@ import org.apache.pekko.actor.Cancellable;
  */
 public final class MusterMetrics implements MeterBinder, AutoCloseable {
     /** How soon a member that has joined has its meters, and one that is gone has none. */
-    private static final Duration REFRESH = Duration.ofSeconds(5);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
 
     private final Node node;
-    private final List<Runnable> unbindings = new ArrayList<>();
+    private final List<Runnable> cleanupActions = new ArrayList<>();
 
     /** Nothing is measured before it is bound to a registry. */
     public MusterMetrics(Node node) {
@@ -30,26 +30,29 @@ public final class MusterMetrics implements MeterBinder, AutoCloseable {
 
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
-        NodeMeters meters = new NodeMeters(registry, node::metrics);
-        meters.refresh();
-        Cancellable refreshing = node.system()
+        NodeMeters nodeMeters = new NodeMeters(registry, node::metrics);
+        nodeMeters.refresh();
+        Cancellable refreshTask = node.system()
                 .scheduler()
                 .scheduleWithFixedDelay(
-                        REFRESH, REFRESH, meters::refresh, node.system().executionContext());
-        StepMeters steps = new StepMeters(registry);
+                        REFRESH_INTERVAL,
+                        REFRESH_INTERVAL,
+                        nodeMeters::refresh,
+                        node.system().executionContext());
+        StepMeters stepMeters = new StepMeters(registry);
         Observers observers = Observers.of(node.system());
-        observers.add(steps);
-        unbindings.add(() -> {
-            observers.remove(steps);
-            refreshing.cancel();
-            meters.close();
+        observers.addRecorder(stepMeters);
+        cleanupActions.add(() -> {
+            observers.removeRecorder(stepMeters);
+            refreshTask.cancel();
+            nodeMeters.close();
         });
     }
 
     /** Measures no more, and takes the meters that read the node out of the registries. Histograms keep what they have. */
     @Override
     public synchronized void close() {
-        unbindings.forEach(Runnable::run);
-        unbindings.clear();
+        cleanupActions.forEach(Runnable::run);
+        cleanupActions.clear();
     }
 }

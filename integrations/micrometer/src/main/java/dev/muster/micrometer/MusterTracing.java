@@ -31,13 +31,13 @@ public final class MusterTracing implements AutoCloseable {
     public static MusterTracing start(Node node, ObservationRegistry registry) {
         Observers observers = Observers.of(node.system());
         Tracer tracer = new ObservationTracer(registry, node.self().node().address());
-        observers.add(tracer);
+        observers.addTracer(tracer);
         return new MusterTracing(observers, tracer);
     }
 
     /** Begins no more spans. */
     @Override
     public void close() {
-        observers.remove(tracer);
+        observers.removeTracer(tracer);
     }
 }

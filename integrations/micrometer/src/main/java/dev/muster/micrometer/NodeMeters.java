@@ -15,22 +15,22 @@ import java.util.function.Supplier;
 /** A gauge or a counter for each value that a node publishes. Thread safe. */
 final class NodeMeters {
     /** A scrape asks for each value, and has the node asked once. */
-    private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long CACHE_TTL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final MeterRegistry registry;
     private final Supplier<List<Metric>> source;
     private final Map<Series, Meter> meters = new HashMap<>();
-    private volatile Reading last;
+    private volatile MetricsSnapshot cachedSnapshot;
     private boolean isClosed;
 
     private record Series(String name, String help, boolean isCounter, Tags tags) {}
 
-    private record Reading(long atNanos, Map<Series, Double> values) {}
+    private record MetricsSnapshot(long takenAtNanos, Map<Series, Double> values) {}
 
     NodeMeters(MeterRegistry registry, Supplier<List<Metric>> source) {
         this.registry = registry;
         this.source = source;
-        this.last = read(source);
+        this.cachedSnapshot = takeSnapshot(source);
     }
 
     /** Adds the meters of values that have come, and removes those of values that are gone. */
@@ -38,14 +38,14 @@ final class NodeMeters {
         if (isClosed) {
             return;
         }
-        Map<Series, Double> present = values();
+        Map<Series, Double> current = currentValues();
         Map.copyOf(meters).forEach((series, meter) -> {
-            if (!present.containsKey(series)) {
+            if (!current.containsKey(series)) {
                 meters.remove(series);
                 registry.remove(meter);
             }
         });
-        present.keySet().forEach(series -> meters.computeIfAbsent(series, this::register));
+        current.keySet().forEach(series -> meters.computeIfAbsent(series, this::register));
     }
 
     synchronized void close() {
@@ -57,31 +57,31 @@ final class NodeMeters {
     private Meter register(Series series) {
         String name = series.name().replaceFirst("_total$", "").replace('_', '.');
         if (series.isCounter()) {
-            return FunctionCounter.builder(name, this, all -> all.valueOf(series))
+            return FunctionCounter.builder(name, this, self -> self.valueOf(series))
                     .description(series.help())
                     .tags(series.tags())
                     .register(registry);
         }
-        return Gauge.builder(name, this, all -> all.valueOf(series))
+        return Gauge.builder(name, this, self -> self.valueOf(series))
                 .description(series.help())
                 .tags(series.tags())
                 .register(registry);
     }
 
     private double valueOf(Series series) {
-        return values().getOrDefault(series, series.isCounter() ? 0 : Double.NaN);
+        return currentValues().getOrDefault(series, series.isCounter() ? 0 : Double.NaN);
     }
 
-    private Map<Series, Double> values() {
-        Reading present = last;
-        if (System.nanoTime() - present.atNanos() > FRESH_NANOS) {
-            present = read(source);
-            last = present;
+    private Map<Series, Double> currentValues() {
+        MetricsSnapshot current = cachedSnapshot;
+        if (System.nanoTime() - current.takenAtNanos() > CACHE_TTL_NANOS) {
+            current = takeSnapshot(source);
+            cachedSnapshot = current;
         }
-        return present.values();
+        return current.values();
     }
 
-    private static Reading read(Supplier<List<Metric>> source) {
+    private static MetricsSnapshot takeSnapshot(Supplier<List<Metric>> source) {
         Map<Series, Double> values = new HashMap<>();
         for (Metric metric : source.get()) {
             metric.values().forEach((label, value) -> {
@@ -89,6 +89,6 @@ final class NodeMeters {
                 values.put(new Series(metric.name(), metric.help(), metric.isCounter(), tags), value);
             });
         }
-        return new Reading(System.nanoTime(), values);
+        return new MetricsSnapshot(System.nanoTime(), values);
     }
 }

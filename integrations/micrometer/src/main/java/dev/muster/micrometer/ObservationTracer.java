@@ -1,6 +1,6 @@
 package dev.muster.micrometer;
 
-import dev.muster.sharding.observation.Step;
+import dev.muster.sharding.observation.EntityStep;
 import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.observation.Tracer;
 import io.micrometer.observation.Observation;
@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes an observation of each step. The registry's handlers make spans of them, and write and read the headers. Thread safe. */
 final class ObservationTracer implements Tracer {
-    private static final String NAME = "muster.span";
-    private static final String PARENT = "traceparent";
-    private static final String STATE = "tracestate";
+    private static final String OBSERVATION_NAME = "muster.span";
+    private static final String TRACEPARENT_HEADER = "traceparent";
+    private static final String TRACESTATE_HEADER = "tracestate";
 
     private final ObservationRegistry registry;
-    private final String node;
+    private final String nodeAddress;
     /** Loaded at once, so that it is the start that fails without Micrometer Tracing, and no ask. */
     private final Class<TracingContext> tracingKey = TracingContext.class;
 
-    ObservationTracer(ObservationRegistry registry, String node) {
+    ObservationTracer(ObservationRegistry registry, String nodeAddress) {
         this.registry = registry;
-        this.node = node;
+        this.nodeAddress = nodeAddress;
     }
 
     /** Spans of a trace that is not sampled would cost as much as others, for nobody. */
@@ -41,56 +41,57 @@ final class ObservationTracer implements Tracer {
     }
 
     @Override
-    public Span begin(Step step) {
-        return sending(step, registry.getCurrentObservation());
+    public Span startSpan(EntityStep step) {
+        return startSenderSpan(step, registry.getCurrentObservation());
     }
 
     @Override
-    public Span resume(Step step, String context) {
-        ReceiverContext<String> receiving = new ReceiverContext<>(ObservationTracer::header, Kind.SERVER);
-        receiving.setCarrier(context);
-        return new ObservedSpan(started(step, receiving, null), null, new Headers());
+    public Span startSpanFromContext(EntityStep step, String context) {
+        ReceiverContext<String> receiverContext = new ReceiverContext<>(ObservationTracer::extractHeader, Kind.SERVER);
+        receiverContext.setCarrier(context);
+        return new ObservedSpan(startObservation(step, receiverContext, null), null, new TraceHeaders());
     }
 
-    private Span sending(Step step, @Nullable Observation parent) {
-        Headers headers = new Headers();
-        SenderContext<Headers> sending = new SenderContext<>(
-                (carrier, name, value) -> headers.set(name, value),
-                step.kind() == Step.Kind.TELL ? Kind.PRODUCER : Kind.CLIENT);
-        sending.setCarrier(headers);
-        return new ObservedSpan(started(step, sending, parent), parent, headers);
+    private Span startSenderSpan(EntityStep step, @Nullable Observation parent) {
+        TraceHeaders traceHeaders = new TraceHeaders();
+        SenderContext<TraceHeaders> sending = new SenderContext<>(
+                (carrier, name, value) -> traceHeaders.set(name, value),
+                step.kind() == EntityStep.Kind.TELL ? Kind.PRODUCER : Kind.CLIENT);
+        sending.setCarrier(traceHeaders);
+        return new ObservedSpan(startObservation(step, sending, parent), parent, traceHeaders);
     }
 
     /** All have the same keys of low cardinality, as a registry may make timers of them. */
-    private Observation started(Step step, Observation.Context context, @Nullable Observation parent) {
-        String subject = step.request().isEmpty() ? step.entityType() : step.entityType() + "." + step.request();
-        Observation observation = Observation.createNotStarted(NAME, () -> context, registry)
+    private Observation startObservation(EntityStep step, Observation.Context context, @Nullable Observation parent) {
+        String subject =
+                step.requestName().isEmpty() ? step.entityType() : step.entityType() + "." + step.requestName();
+        Observation observation = Observation.createNotStarted(OBSERVATION_NAME, () -> context, registry)
                 .contextualName(step.kind().label() + " " + subject)
                 .lowCardinalityKeyValue("muster.step", step.kind().label())
                 .lowCardinalityKeyValue("muster.entity.type", step.entityType())
-                .lowCardinalityKeyValue("muster.request", step.request())
+                .lowCardinalityKeyValue("muster.request", step.requestName())
                 .highCardinalityKeyValue("muster.entity.id", step.entityId())
-                .highCardinalityKeyValue("muster.node", node);
+                .highCardinalityKeyValue("muster.node", nodeAddress);
         return (parent == null ? observation : observation.parentObservation(parent)).start();
     }
 
-    private static @Nullable String header(String context, String name) {
+    private static @Nullable String extractHeader(String context, String name) {
         return switch (name) {
-            case PARENT -> TraceContext.parent(context);
-            case STATE -> TraceContext.state(context);
+            case TRACEPARENT_HEADER -> TraceContext.traceparentOf(context);
+            case TRACESTATE_HEADER -> TraceContext.tracestateOf(context);
             default -> null;
         };
     }
 
     /** What the propagator writes as a span starts. */
-    private static final class Headers {
+    private static final class TraceHeaders {
         private @Nullable String parent;
         private @Nullable String state;
 
         void set(String name, String value) {
-            if (name.equals(PARENT)) {
+            if (name.equals(TRACEPARENT_HEADER)) {
                 parent = value;
-            } else if (name.equals(STATE)) {
+            } else if (name.equals(TRACESTATE_HEADER)) {
                 state = value;
             }
         }
@@ -101,20 +102,20 @@ final class ObservationTracer implements Tracer {
         private final @Nullable Observation parent;
         private final String context;
 
-        ObservedSpan(Observation observation, @Nullable Observation parent, Headers headers) {
+        ObservedSpan(Observation observation, @Nullable Observation parent, TraceHeaders traceHeaders) {
             this.observation = observation;
             this.parent = parent;
-            this.context = TraceContext.of(headers.parent, headers.state);
+            this.context = TraceContext.fromHeaders(traceHeaders.parent, traceHeaders.state);
         }
 
         @Override
-        public String context() {
+        public String traceContext() {
             return context;
         }
 
         @Override
-        public Span child(Step step) {
-            return sending(step, observation);
+        public Span startChild(EntityStep step) {
+            return startSenderSpan(step, observation);
         }
 
         @Override
@@ -129,8 +130,8 @@ final class ObservationTracer implements Tracer {
 
         /** A rejection is an answer, and no error. */
         @Override
-        public void end(Step.Result result, @Nullable Throwable failure) {
-            if (failure != null && result != Step.Result.REJECTED) {
+        public void end(EntityStep.Result result, @Nullable Throwable failure) {
+            if (failure != null && result != EntityStep.Result.REJECTED) {
                 observation.error(failure);
             }
             observation.highCardinalityKeyValue("muster.result", result.label()).stop();

@@ -48,7 +48,7 @@ class MusterMetricsTest {
     }
 
     @Test
-    void what_entities_do_has_histograms_by_type_request_and_result() {
+    void entity_operations_have_histograms_by_type_request_and_result() {
         EntityRef<Purse> purse = node.entity(Purse.class, "secret-id");
 
         purse.await(new Purse.Add(1));
@@ -75,7 +75,7 @@ class MusterMetricsTest {
     }
 
     @Test
-    void each_series_of_the_nodes_own_page_is_there_under_the_same_name_until_it_is_closed() {
+    void publishes_every_series_of_the_metrics_endpoint_under_the_same_name_until_closed() {
         AtomicBoolean isWarm = new AtomicBoolean();
         node.readiness().require("cache", () -> isWarm.get() ? Optional.empty() : Optional.of("cold"));
 
@@ -97,7 +97,7 @@ class MusterMetricsTest {
 
     @Test
     @Tag("slow")
-    void a_member_that_comes_takes_shards_and_has_meters_until_it_is_gone() {
+    void a_joining_member_receives_shards_and_has_meters_until_it_leaves() {
         for (int purse = 0; purse < 100; purse++) {
             node.entity(Purse.class, "p" + purse).await(new Purse.Get());
         }

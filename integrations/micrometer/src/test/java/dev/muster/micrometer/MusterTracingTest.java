@@ -81,7 +81,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void a_trace_shows_who_asked_whom_on_which_node_and_how_long_each_waited() {
+    void a_trace_shows_the_caller_target_node_and_duration_of_each_ask() {
         EntityRef<Purse> purse = purseOf(there);
 
         String trace = TRACES.begin(() -> purse.await(new Add(5)));
@@ -103,14 +103,14 @@ class MusterTracingTest {
     }
 
     @Test
-    void the_request_that_brings_an_entity_into_memory_has_its_recovery() {
+    void the_trace_of_an_activating_request_includes_the_recovery() {
         String trace = TRACES.begin(() -> here.entity(Purse.class, "new").await(new Purse.Get()));
 
         assertThat(TRACES.paths(trace)).contains("root > ask Purse.Get > recover Purse");
     }
 
     @Test
-    void a_trace_travels_with_a_tell_and_with_a_request_that_runs_once() {
+    void a_trace_propagates_through_a_tell_and_an_idempotent_request() {
         EntityRef<Purse> purse = purseOf(there);
 
         String trace = TRACES.begin(() -> {
@@ -123,7 +123,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void a_trace_travels_with_a_stored_message() {
+    void a_trace_propagates_through_an_outbox_message() {
         EntityRef<Purse> payer = purseOf(here);
         String payee = purseOf(there).id();
 
@@ -133,7 +133,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void what_an_entity_asks_and_pipes_and_what_a_caller_attaches_stay_in_the_trace() {
+    void nested_asks_pipes_and_caller_callbacks_stay_in_the_trace() {
         EntityRef<Purse> purse = purseOf(there);
         String other = purseOf(here).id();
 
@@ -162,7 +162,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void a_failure_is_an_error_and_a_rejection_is_none() {
+    void a_failure_marks_the_span_as_an_error_but_a_rejection_does_not() {
         EntityRef<Purse> purse = purseOf(there);
 
         String trace = TRACES.begin(() -> {
@@ -177,7 +177,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void a_request_outside_a_trace_makes_no_span() {
+    void a_request_outside_a_trace_creates_no_span() {
         EntityRef<Purse> purse = purseOf(there);
 
         purse.await(new Add(1));
@@ -186,7 +186,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void a_trace_that_is_not_sampled_makes_no_observation(@TempDir Path data) {
+    void an_unsampled_trace_creates_no_observation(@TempDir Path data) {
         Traces unsampled = new Traces(Sampler.alwaysOff());
         List<String> begun = new CopyOnWriteArrayList<>();
         unsampled.registry().observationConfig().observationPredicate((name, context) -> begun.add(name));
@@ -201,7 +201,7 @@ class MusterTracingTest {
 
     @Test
     @Tag("slow")
-    void a_reminder_is_in_its_trace_after_a_stop_of_the_whole_cluster(@TempDir Path data) {
+    void a_reminder_keeps_its_trace_across_a_full_cluster_restart(@TempDir Path data) {
         assertThat(remindedAfterRestart(builder(data)))
                 .contains(
                         "root > ask Purse.AddLater > handle Purse.AddLater > persist Purse.AddLater > handle Purse.Add");
@@ -209,7 +209,7 @@ class MusterTracingTest {
 
     @Test
     @Tag("slow")
-    void no_trace_is_stored_while_a_former_release_may_come_back(@TempDir Path data) {
+    void no_trace_is_stored_while_a_rollback_to_the_previous_release_is_possible(@TempDir Path data) {
         assertThat(remindedAfterRestart(builder(data).settings(Map.of("muster.keep-rollback", true))))
                 .noneMatch(path -> path.endsWith("handle Purse.Add"));
     }
@@ -237,7 +237,7 @@ class MusterTracingTest {
     }
 
     @Test
-    void a_handler_of_observations_that_throws_fails_no_request(@TempDir Path data) {
+    void a_throwing_observation_handler_does_not_fail_the_request(@TempDir Path data) {
         ObservationRegistry broken = ObservationRegistry.create();
         AtomicInteger thrown = new AtomicInteger();
         broken.observationConfig().observationHandler(new ObservationHandler<>() {

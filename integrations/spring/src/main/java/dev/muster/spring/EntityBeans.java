@@ -14,49 +14,54 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /** The entity classes among the beans, each with the one bean that makes its instances. */
 final class EntityBeans {
-    private final ConfigurableListableBeanFactory beans;
-    private final Map<Class<?>, String> names = new LinkedHashMap<>();
+    private final ConfigurableListableBeanFactory beanFactory;
+    private final Map<Class<?>, String> beanNamesByType = new LinkedHashMap<>();
 
     /**
      * Finds them, and makes one instance of each, so that the beans they ask for exist before the node's threads need them.
      *
      * @throws StartFailure if a bean cannot be an entity
      */
-    EntityBeans(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-        for (String name : beans.getBeanNamesForType(Entity.class, true, false)) {
-            Class<?> type = typeOf(name);
-            String other = names.put(type, name);
-            if (other != null) {
-                throw new StartFailure("the beans '" + other + "' and '" + name + "' are both of the entity class "
-                        + type.getSimpleName() + "; keep one");
+    EntityBeans(ConfigurableListableBeanFactory beanFactory) {
+        this.beanFactory = beanFactory;
+        for (String name : beanFactory.getBeanNamesForType(Entity.class, true, false)) {
+            Class<?> type = resolveEntityClass(name);
+            String duplicateName = beanNamesByType.put(type, name);
+            if (duplicateName != null) {
+                throw new StartFailure("the beans '" + duplicateName + "' and '" + name
+                        + "' both have the entity class " + type.getSimpleName() + "; remove one of them");
             }
         }
     }
 
-    private Class<?> typeOf(String name) {
-        if (!beans.isPrototype(name)) {
-            throw new StartFailure("the bean '" + name + "' is an entity and a singleton, or of another shared scope,"
-                    + " but each id needs an instance of its own; mark its class with @EntityComponent instead of"
-                    + " @Component, or its @Bean method with @Scope(\"prototype\")");
+    private Class<?> resolveEntityClass(String name) {
+        if (!beanFactory.isPrototype(name)) {
+            throw new StartFailure("the entity bean '" + name
+                    + "' is a singleton or has another shared scope, but each entity id needs its own "
+                    + "instance; annotate its class with @EntityComponent instead of @Component, or its @Bean "
+                    + "method with @Scope(\"prototype\")");
         }
-        Class<?> type = instance(name).getClass();
+        Class<?> type = instantiate(name).getClass();
         if (type.getName().contains("$$")) {
-            throw new StartFailure("Spring has put a proxy around the entity '" + name + "', which cannot serve as one;"
-                    + " move annotations such as @Transactional, @Cacheable or @Observed to a bean that it is given");
+            throw new StartFailure("Spring created a proxy around the entity '" + name
+                    + "', and a proxy cannot be used as an entity; move annotations such as @Transactional, "
+                    + "@Cacheable or @Observed to a bean that is injected into the entity");
         }
         return type;
     }
 
-    private Object instance(String name) {
+    private Object instantiate(String name) {
         try {
-            return beans.getBean(name);
+            return beanFactory.getBean(name);
         } catch (BeanCreationException e) {
-            if (e.contains(BeanCurrentlyInCreationException.class) || e.contains(LateNode.TooEarly.class)) {
+            if (e.contains(BeanCurrentlyInCreationException.class)
+                    || e.contains(LazyNode.NodeStillStartingException.class)) {
                 throw new StartFailure(
-                        "the entity '" + name + "' is made before the node starts, but it or a bean that it is given"
-                                + " needs the node, or itself, to be made; inject Entities<...>, replicated data such as"
-                                + " Counters, or ObjectProvider<Node>, and call them in handlers, not in constructors",
+                        "the entity '" + name
+                                + "' is instantiated before the node starts, but it or one of its dependencies "
+                                + "requires the node or has a circular dependency; inject Entities<...>, "
+                                + "replicated data such as Counters, or ObjectProvider<Node>, and call them in "
+                                + "handlers, not in constructors",
                         e);
             }
             throw e;
@@ -68,31 +73,33 @@ final class EntityBeans {
      *
      * @throws StartFailure if a customizer changes the settings of a type that is no bean
      */
-    void addTo(Node.Builder node, List<NodeCustomizer> customizers) {
+    void registerWith(Node.Builder builder, List<NodeCustomizer> customizers) {
         Map<Class<?>, EntitySettings> settings = new LinkedHashMap<>();
-        names.keySet().forEach(type -> settings.put(type, EntitySettings.defaults()));
+        beanNamesByType.keySet().forEach(type -> settings.put(type, EntitySettings.defaults()));
         for (NodeCustomizer customizer : customizers) {
             if (customizer instanceof SettingsChange change) {
                 change.applyTo(settings);
             }
         }
-        names.forEach((type, name) -> add(node, type, name, settings.getOrDefault(type, EntitySettings.defaults())));
+        beanNamesByType.forEach((type, name) ->
+                registerEntity(builder, type, name, settings.getOrDefault(type, EntitySettings.defaults())));
     }
 
     @SuppressWarnings("unchecked") // an entity class names itself as E
-    private <E extends Entity<E>> void add(Node.Builder node, Class<?> type, String name, EntitySettings settings) {
-        node.entity((Class<E>) type, () -> (E) beans.getBean(name), settings);
+    private <E extends Entity<E>> void registerEntity(
+            Node.Builder builder, Class<?> type, String name, EntitySettings settings) {
+        builder.entity((Class<E>) type, () -> (E) beanFactory.getBean(name), settings);
     }
 
     /** Other settings for one type. The builder takes them together with the type, so they are not given to it here. */
     record SettingsChange(Class<?> type, UnaryOperator<EntitySettings> change) implements NodeCustomizer {
         @Override
-        public void customize(Node.Builder node) {}
+        public void customize(Node.Builder builder) {}
 
         void applyTo(Map<Class<?>, EntitySettings> settings) {
-            if (settings.computeIfPresent(type, (same, before) -> change.apply(before)) == null) {
+            if (settings.computeIfPresent(type, (key, current) -> change.apply(current)) == null) {
                 throw new StartFailure("a NodeCustomizer has settings for " + type.getSimpleName()
-                        + ", which is no bean; mark the class with @EntityComponent");
+                        + ", which is not a bean; annotate the class with @EntityComponent");
             }
         }
     }

@@ -39,36 +39,38 @@ public final class MusterAutoConfiguration {
     MusterAutoConfiguration() {}
 
     @Bean
-    LateNode musterLateNode(ObjectProvider<Node> node) {
-        return new LateNode(node::getObject);
+    LazyNode musterLateNode(ObjectProvider<Node> node) {
+        return new LazyNode(node::getObject);
     }
 
     @Bean
     @ConditionalOnMissingBean
     Node musterNode(
-            LateNode late,
-            ConfigurableListableBeanFactory beans,
+            LazyNode lazyNode,
+            ConfigurableListableBeanFactory beanFactory,
             Environment environment,
             ObjectProvider<NodeCustomizer> customizers) {
         // The node's threads inherit it. Whoever needs the node first may run with the loader of the web server.
         Thread thread = Thread.currentThread();
-        ClassLoader before = thread.getContextClassLoader();
-        thread.setContextClassLoader(beans.getBeanClassLoader());
+        ClassLoader previousClassLoader = thread.getContextClassLoader();
+        thread.setContextClassLoader(beanFactory.getBeanClassLoader());
         try {
-            return late.start(() -> builder(
-                            beans, environment, customizers.orderedStream().toList())
+            return lazyNode.start(() -> createBuilder(
+                            beanFactory,
+                            environment,
+                            customizers.orderedStream().toList())
                     .start());
         } finally {
-            thread.setContextClassLoader(before);
+            thread.setContextClassLoader(previousClassLoader);
         }
     }
 
-    private static Node.Builder builder(
-            ConfigurableListableBeanFactory beans, Environment environment, List<NodeCustomizer> customizers) {
+    private static Node.Builder createBuilder(
+            ConfigurableListableBeanFactory beanFactory, Environment environment, List<NodeCustomizer> customizers) {
         Node.Builder node = Node.named(environment.getProperty("spring.application.name", ""))
                 .settings(WITHOUT_SHUTDOWN_HOOKS)
                 .settings(NodeProperties.of(environment));
-        new EntityBeans(beans).addTo(node, customizers);
+        new EntityBeans(beanFactory).registerWith(node, customizers);
         customizers.forEach(customizer -> customizer.customize(node));
         return node;
     }
@@ -81,51 +83,51 @@ public final class MusterAutoConfiguration {
     @Bean
     @Primary
     @ConditionalOnBean(ApplicationAvailability.class)
-    ApplicationAvailability musterAvailability(ApplicationAvailability application, LateNode node) {
+    ApplicationAvailability musterAvailability(ApplicationAvailability application, LazyNode node) {
         return new NodeAvailability(application, node::get);
     }
 
     @Bean
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked") // E is what the place of the injection names
-    <E extends Entity<E>> Entities<E> musterEntities(InjectionPoint place, LateNode node) {
-        Class<?> type = place instanceof DependencyDescriptor wanted
-                ? wanted.getResolvableType().as(Entities.class).resolveGeneric(0)
+    <E extends Entity<E>> Entities<E> musterEntities(InjectionPoint injectionPoint, LazyNode node) {
+        Class<?> type = injectionPoint instanceof DependencyDescriptor descriptor
+                ? descriptor.getResolvableType().as(Entities.class).resolveGeneric(0)
                 : null;
         if (type == null || Modifier.isAbstract(type.getModifiers())) {
-            throw new StartFailure(
-                    place.getMember() + " asks for Entities without an entity class; name one, as in Entities<Cart>");
+            throw new StartFailure(injectionPoint.getMember()
+                    + " injects Entities without a concrete entity class; specify one, as in Entities<Cart>");
         }
         return node.entities((Class<E>) type);
     }
 
     @Bean
-    Counters musterCounters(LateNode node) {
-        return node.part(Counters.class, Node::counters);
+    Counters musterCounters(LazyNode node) {
+        return node.lazyProxy(Counters.class, Node::counters);
     }
 
     @Bean
-    BoundedCounters musterBoundedCounters(LateNode node) {
-        return node.part(BoundedCounters.class, Node::boundedCounters);
+    BoundedCounters musterBoundedCounters(LazyNode node) {
+        return node.lazyProxy(BoundedCounters.class, Node::boundedCounters);
     }
 
     @Bean
-    Sets musterSets(LateNode node) {
-        return node.part(Sets.class, Node::sets);
+    Sets musterSets(LazyNode node) {
+        return node.lazyProxy(Sets.class, Node::sets);
     }
 
     @Bean
-    Registers musterRegisters(LateNode node) {
-        return node.part(Registers.class, Node::registers);
+    Registers musterRegisters(LazyNode node) {
+        return node.lazyProxy(Registers.class, Node::registers);
     }
 
     @Bean
-    Flags musterFlags(LateNode node) {
-        return node.part(Flags.class, Node::flags);
+    Flags musterFlags(LazyNode node) {
+        return node.lazyProxy(Flags.class, Node::flags);
     }
 
     @Bean
-    Maps musterMaps(LateNode node) {
-        return node.part(Maps.class, Node::maps);
+    Maps musterMaps(LazyNode node) {
+        return node.lazyProxy(Maps.class, Node::maps);
     }
 }

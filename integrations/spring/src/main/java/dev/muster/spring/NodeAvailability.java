@@ -19,11 +19,11 @@ import org.springframework.boot.availability.ReadinessState;
  * each time, so that neither overwrites what the other has said. Thread safe.
  */
 final class NodeAvailability implements ApplicationAvailability {
-    private static final Logger log = OneLineLogger.of(NodeAvailability.class);
+    private static final Logger LOG = OneLineLogger.of(NodeAvailability.class);
 
     private final ApplicationAvailability application;
     private final Supplier<Node> node;
-    private final AtomicReference<List<Readiness.Fault>> logged = new AtomicReference<>(List.of());
+    private final AtomicReference<List<Readiness.Fault>> lastLoggedFaults = new AtomicReference<>(List.of());
 
     NodeAvailability(ApplicationAvailability application, Supplier<Node> node) {
         this.application = application;
@@ -31,9 +31,9 @@ final class NodeAvailability implements ApplicationAvailability {
     }
 
     @Override
-    public <S extends AvailabilityState> S getState(Class<S> type, S byDefault) {
+    public <S extends AvailabilityState> S getState(Class<S> type, S defaultState) {
         S state = getState(type);
-        return state == null ? byDefault : state;
+        return state == null ? defaultState : state;
     }
 
     @Override
@@ -43,20 +43,21 @@ final class NodeAvailability implements ApplicationAvailability {
                 && node.get().system().whenTerminated().isCompleted()) {
             return type.cast(LivenessState.BROKEN);
         }
-        if (ReadinessState.ACCEPTING_TRAFFIC.equals(state) && !isReady()) {
+        if (ReadinessState.ACCEPTING_TRAFFIC.equals(state) && !checkNodeReadiness()) {
             return type.cast(ReadinessState.REFUSING_TRAFFIC);
         }
         return state;
     }
 
     /** A probe shows no reasons, so the log has them. */
-    private boolean isReady() {
+    private boolean checkNodeReadiness() {
         List<Readiness.Fault> faults = node.get().readiness().faults();
-        if (!logged.getAndSet(faults).equals(faults)) {
+        if (!lastLoggedFaults.getAndSet(faults).equals(faults)) {
             if (faults.isEmpty()) {
-                log.info("the node is ready");
+                LOG.info("The node is ready");
             }
-            faults.forEach(fault -> log.info("the node is not ready by [{}]: {}", fault.check(), fault.detail()));
+            faults.forEach(fault ->
+                    LOG.info("The node is not ready because check [{}] is failing: {}", fault.check(), fault.detail()));
         }
         return faults.isEmpty();
     }

@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 @FunctionalInterface
 public interface NodeCustomizer {
     /** Called once, before the node starts. */
-    void customize(Node.Builder node);
+    void customize(Node.Builder builder);
 
     /**
      * Changes how the entities of one type live.

@@ -2,7 +2,7 @@ package dev.muster.spring;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.admin.Drain;
+import dev.muster.runtime.admin.NodeDrain;
 import dev.muster.runtime.web.Pages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,7 +18,7 @@ import org.springframework.core.Ordered;
 
 /** Lets the node leave at its turn when the application closes, and tells the application if the node ends before. */
 final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, DisposableBean {
-    private static final Logger log = OneLineLogger.of(NodeLifecycle.class);
+    private static final Logger LOG = OneLineLogger.of(NodeLifecycle.class);
 
     /** Web servers, message listeners and executors stop before; clients of other systems, which entities may use, have phase 0 or less. */
     private static final int PHASE = 1024;
@@ -26,33 +26,34 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     private final Node node;
     private final ConfigurableApplicationContext context;
     private final Pages pages;
-    private final CompletableFuture<Void> nodesTurn = new CompletableFuture<>();
+    private final CompletableFuture<Void> nodeMayStop = new CompletableFuture<>();
     private volatile boolean isClosing;
 
     NodeLifecycle(Node node, ConfigurableApplicationContext context) {
         this.node = node;
         this.context = context;
         this.pages = node.pages();
-        node.closeFirst(this::followDrain);
+        node.closeFirst(this::closeApplicationIfDraining);
         // On a thread of its own, as listeners may block or end the process.
         CompletionStage<Void> unused = node.system()
                 .getWhenTerminated()
-                .thenRunAsync(this::ended, task -> new Thread(task, "muster-node-end").start());
+                .thenRunAsync(this::onNodeTerminated, task -> new Thread(task, "muster-node-end").start());
     }
 
     /** An operator who drains the node means what SIGTERM does: the application closes, and the node waits for its turn. */
-    private void followDrain() {
-        if (Drain.of(node.system()).isAsked()) {
-            Thread closing = new Thread(context::close, "muster-application-end");
-            closing.setDaemon(false);
-            closing.start();
-            nodesTurn.join();
+    private void closeApplicationIfDraining() {
+        if (NodeDrain.of(node.system()).isRequested()) {
+            Thread closingThread = new Thread(context::close, "muster-application-end");
+            closingThread.setDaemon(false);
+            closingThread.start();
+            nodeMayStop.join();
         }
     }
 
-    private void ended() {
+    private void onNodeTerminated() {
         if (!isClosing) {
-            log.error("the node has stopped, and cannot come back in this process; start the process again");
+            LOG.error(
+                    "The Muster node has terminated and cannot be restarted within this process. Restart the process.");
             AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
         }
     }
@@ -80,7 +81,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     @Override
     public void stop() {
         if (isClosing) {
-            nodesTurn.complete(null);
+            nodeMayStop.complete(null);
             node.close();
         }
     }
@@ -89,7 +90,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     @Override
     public void destroy() {
         isClosing = true;
-        nodesTurn.complete(null);
+        nodeMayStop.complete(null);
     }
 
     @Override

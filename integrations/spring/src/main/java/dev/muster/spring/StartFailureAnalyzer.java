@@ -12,7 +12,7 @@ final class StartFailureAnalyzer extends AbstractFailureAnalyzer<StartFailure> {
     @Override
     protected FailureAnalysis analyze(Throwable root, StartFailure failure) {
         // Properties reach the node through its builder, which is no place that the reader has written anything in.
-        String sentence = String.valueOf(failure.getMessage()).replace(", in hardcoded value", "");
-        return new FailureAnalysis("Muster did not start: " + sentence, null, failure);
+        String message = String.valueOf(failure.getMessage()).replace(", in hardcoded value", "");
+        return new FailureAnalysis("Muster did not start: " + message, null, failure);
     }
 }

@@ -16,16 +16,20 @@ import org.springframework.util.ClassUtils;
  * An application that has Spring Data Cassandra, or a property {@code spring.cassandra.*}, gets its session. Boot 4 needs a module for that anyway.
  */
 final class UnaskedCassandraFilter implements AutoConfigurationImportFilter, EnvironmentAware {
-    private static final String SESSION = "org.springframework.boot.autoconfigure.cassandra.CassandraAutoConfiguration";
-    private static final String SPRING_DATA = "org.springframework.data.cassandra.core.CassandraTemplate";
-    private static final ConfigurationPropertyName PROPERTIES = ConfigurationPropertyName.of("spring.cassandra");
+    private static final String CASSANDRA_AUTO_CONFIGURATION =
+            "org.springframework.boot.autoconfigure.cassandra.CassandraAutoConfiguration";
+    private static final String SPRING_DATA_TEMPLATE_CLASS =
+            "org.springframework.data.cassandra.core.CassandraTemplate";
+    private static final ConfigurationPropertyName CASSANDRA_PROPERTY_PREFIX =
+            ConfigurationPropertyName.of("spring.cassandra");
 
-    private boolean isAsked = ClassUtils.isPresent(SPRING_DATA, null);
+    private boolean applicationUsesCassandra = ClassUtils.isPresent(SPRING_DATA_TEMPLATE_CLASS, null);
 
     @Override
     public void setEnvironment(Environment environment) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-            isAsked |= source.containsDescendantOf(PROPERTIES) == ConfigurationPropertyState.PRESENT;
+            applicationUsesCassandra |=
+                    source.containsDescendantOf(CASSANDRA_PROPERTY_PREFIX) == ConfigurationPropertyState.PRESENT;
         }
     }
 
@@ -33,7 +37,7 @@ final class UnaskedCassandraFilter implements AutoConfigurationImportFilter, Env
     public boolean[] match(@Nullable String[] configurations, AutoConfigurationMetadata metadata) {
         boolean[] matches = new boolean[configurations.length];
         for (int i = 0; i < matches.length; i++) {
-            matches[i] = isAsked || !SESSION.equals(configurations[i]);
+            matches[i] = applicationUsesCassandra || !CASSANDRA_AUTO_CONFIGURATION.equals(configurations[i]);
         }
         return matches;
     }

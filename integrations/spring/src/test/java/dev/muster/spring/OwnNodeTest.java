@@ -10,7 +10,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 class OwnNodeTest {
     @Test
-    void an_application_that_has_a_node_gets_no_second_one() {
+    void no_node_is_created_if_the_application_defines_its_own() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(MusterAutoConfiguration.class))
                 .withBean(Node.class, () -> Node.named("own").start())

@@ -28,7 +28,7 @@ class StartFailuresTest {
     }
 
     @Test
-    void a_key_that_does_not_exist_is_named_with_the_nearest_and_without_a_stack_trace() {
+    void an_unknown_key_is_reported_with_a_suggestion_and_without_a_stack_trace() {
         assertThat(reportOf(Muster.class, "--muster.join-timeuot=5s"))
                 .contains("Muster did not start: the setting muster.join-timeuot does not exist;"
                         + " did you mean muster.join-timeout?")
@@ -36,7 +36,7 @@ class StartFailuresTest {
     }
 
     @Test
-    void a_list_where_one_value_belongs_is_refused() {
+    void a_list_is_rejected_for_a_single_valued_setting() {
         assertThat(reportOf(Muster.class, "--muster.port[0]=1", "--muster.port[1]=2"))
                 .contains("muster.port must be one value, was the list [1, 2]")
                 .doesNotContain("hardcoded");
@@ -44,12 +44,12 @@ class StartFailuresTest {
 
     @Test
     void an_entity_must_not_be_a_singleton() {
-        assertThat(reportOf(Lamp.class)).contains("is an entity and a singleton", "@EntityComponent");
+        assertThat(reportOf(Lamp.class)).contains("is a singleton or has another shared scope", "@EntityComponent");
     }
 
     @Test
-    void an_entity_class_has_one_bean() {
-        assertThat(reportOf(TwoLamps.class)).contains("are both of the entity class Lamp");
+    void an_entity_class_must_have_only_one_bean() {
+        assertThat(reportOf(TwoLamps.class)).contains("both have the entity class Lamp");
     }
 
     @Test
@@ -58,28 +58,29 @@ class StartFailuresTest {
     }
 
     @Test
-    void an_entity_that_asks_for_the_node_is_told_what_to_ask_for() {
-        assertThat(reportOf(LampWithNode.class)).contains("the entity 'lamp' is made before", "ObjectProvider<Node>");
+    void an_entity_that_injects_the_node_fails_startup_with_the_alternatives() {
+        assertThat(reportOf(LampWithNode.class))
+                .contains("the entity 'lamp' is instantiated before", "ObjectProvider<Node>");
     }
 
     @Test
-    void replicated_data_cannot_be_used_while_an_entity_is_made() {
+    void replicated_data_cannot_be_used_in_an_entity_constructor() {
         assertThat(reportOf(LampThatCounts.class)).contains("call them in handlers, not in constructors");
     }
 
     @Test
-    void settings_for_a_type_that_is_no_bean_are_refused() {
-        assertThat(reportOf(SettingsWithoutLamp.class)).contains("has settings for Lamp, which is no bean");
+    void settings_for_a_type_that_is_not_a_bean_are_rejected() {
+        assertThat(reportOf(SettingsWithoutLamp.class)).contains("has settings for Lamp, which is not a bean");
     }
 
     @Test
-    void settings_for_a_type_are_those_that_the_node_starts_with() {
+    void the_node_starts_with_the_customized_entity_settings() {
         assertThat(reportOf(RememberedLamp.class, "--muster.data=pom.xml/data")).contains("pom.xml/data");
     }
 
     @Test
-    void entities_that_the_node_does_not_serve_cannot_be_injected() {
-        assertThat(reportOf(SwitchWithoutLamp.class)).contains("asks for Entities<Lamp>, but the node does not serve");
+    void entities_of_a_type_that_the_node_does_not_host_cannot_be_injected() {
+        assertThat(reportOf(SwitchWithoutLamp.class)).contains("injects Entities<Lamp>, but the node does not host");
     }
 
     private String reportOf(Class<?> source, String... arguments) {

@@ -9,7 +9,7 @@ import org.springframework.mock.env.MockEnvironment;
 class UnaskedCassandraFilterTest {
     @ParameterizedTest(name = "{0} => {1}")
     @CsvSource({"muster.store, false", "spring.cassandra.keyspace-name, true"})
-    void boot_opens_a_session_only_for_an_application_that_has_properties_for_one(String property, boolean isOpened) {
+    void boot_opens_a_session_only_if_the_application_sets_cassandra_properties(String property, boolean isOpened) {
         UnaskedCassandraFilter filter = new UnaskedCassandraFilter();
         filter.setEnvironment(new MockEnvironment().withProperty(property, "cassandra"));
 

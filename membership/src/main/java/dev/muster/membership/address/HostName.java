@@ -16,40 +16,40 @@ import org.jspecify.annotations.Nullable;
  */
 public record HostName(String text) {
     private static final String LOCALHOST = "localhost";
-    private static final String BYTE = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
-    private static final Pattern IPV4 = Pattern.compile(BYTE + "(\\." + BYTE + "){3}");
+    private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+    private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
     private static final Pattern IPV6 = Pattern.compile("[0-9a-f:.]*:[0-9a-f:.]*");
 
-    /** Reads {@code written}; IPv6 addresses may be in brackets. */
-    public static HostName of(String written) {
-        String lower = written.strip().toLowerCase(Locale.ROOT);
+    /** Reads {@code raw}; IPv6 addresses may be in brackets. */
+    public static HostName of(String raw) {
+        String lower = raw.strip().toLowerCase(Locale.ROOT);
         boolean isInBrackets = lower.startsWith("[") && lower.endsWith("]");
-        String bare = isInBrackets ? lower.substring(1, lower.length() - 1) : lower;
-        InetAddress address = literal(bare);
-        return new HostName(address == null ? withoutLastDot(bare) : address.getHostAddress());
+        String unbracketed = isInBrackets ? lower.substring(1, lower.length() - 1) : lower;
+        InetAddress address = parseIpLiteral(unbracketed);
+        return new HostName(address == null ? stripTrailingDot(unbracketed) : address.getHostAddress());
     }
 
     /** Whether this cannot be reached from another machine. */
     public boolean isLoopback() {
-        InetAddress address = literal(text);
+        InetAddress address = parseIpLiteral(text);
         return text.equals(LOCALHOST) || (address != null && address.isLoopbackAddress());
     }
 
     /** Whether this stands for all addresses of the machine. */
     public boolean isWildcard() {
-        InetAddress address = literal(text);
+        InetAddress address = parseIpLiteral(text);
         return address != null && address.isAnyLocalAddress();
     }
 
     /** Whether this is an address and not a name. */
-    public boolean isLiteral() {
-        return literal(text) != null;
+    public boolean isIpLiteral() {
+        return parseIpLiteral(text) != null;
     }
 
     /** Whether a node can be known by this, as nodes write each other's addresses as URIs (RFC 2396, section 3.2.2). */
-    public boolean fitsUri() {
+    public boolean isValidInUri() {
         try {
-            return URI.create("pekko://" + inUri() + ":1").getHost() != null;
+            return URI.create("pekko://" + toUriHost() + ":1").getHost() != null;
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -62,29 +62,29 @@ public record HostName(String text) {
                 || (other.text.equals(LOCALHOST) && isLoopback());
     }
 
-    /** The one form of {@code written} by which a node is known unless its list of contact points spells it in another way. */
-    public static ContactPoint normal(ContactPoint written) {
-        HostName host = of(written.host());
-        return new ContactPoint(host.text.equals(LOCALHOST) ? "127.0.0.1" : host.inUri(), written.port());
+    /** The one form of {@code raw} by which a node is known unless its list of contact points spells it in another way. */
+    public static ContactPoint canonicalize(ContactPoint raw) {
+        HostName host = of(raw.host());
+        return new ContactPoint(host.text.equals(LOCALHOST) ? "127.0.0.1" : host.toUriHost(), raw.port());
     }
 
     /** The form that stands before the port in a URI. */
-    public String inUri() {
+    public String toUriHost() {
         return text.contains(":") ? "[" + text + "]" : text;
     }
 
-    private static String withoutLastDot(String name) {
+    private static String stripTrailingDot(String name) {
         return name.length() > 1 && name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }
 
-    private static @Nullable InetAddress literal(String bare) {
-        boolean isIpv6 = IPV6.matcher(bare).matches();
-        if (!isIpv6 && !IPV4.matcher(bare).matches()) {
+    private static @Nullable InetAddress parseIpLiteral(String unbracketed) {
+        boolean isIpv6 = IPV6.matcher(unbracketed).matches();
+        if (!isIpv6 && !IPV4.matcher(unbracketed).matches()) {
             return null;
         }
         try {
             // In brackets, what is no address is refused; without them it would be looked up.
-            return InetAddress.getByName(isIpv6 ? "[" + bare + "]" : bare);
+            return InetAddress.getByName(isIpv6 ? "[" + unbracketed + "]" : unbracketed);
         } catch (UnknownHostException e) {
             return null;
         }

@@ -47,12 +47,12 @@ public final class SocketErrors {
         if (!(failure instanceof ConnectException) || elapsed.compareTo(MIN_KERNEL_TIMEOUT) >= 0) {
             return false;
         }
-        String known = refusalMessage;
-        if (known == null) {
-            known = sampleRefusal().orElse(null);
-            refusalMessage = known;
+        String expectedMessage = refusalMessage;
+        if (expectedMessage == null) {
+            expectedMessage = sampleRefusal().orElse(null);
+            refusalMessage = expectedMessage;
         }
-        return known != null && known.equals(systemMessage(failure));
+        return expectedMessage != null && expectedMessage.equals(systemMessage(failure));
     }
 
     /** Returns whether a bind failed because another socket has the port. The message may have a prefix, as in Pekko. */

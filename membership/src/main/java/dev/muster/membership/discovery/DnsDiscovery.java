@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * so by the spelling of a name, which is of no account to name servers: each question has another one. Where a server does care, the name as
  * it was given has to do.
  */
-public final class DnsDiscovery implements Discovery {
+public final class DnsDiscovery implements ContactPointDiscovery {
     /** What looks names up. */
     @FunctionalInterface
     interface Resolver {
@@ -26,12 +26,12 @@ public final class DnsDiscovery implements Discovery {
     }
 
     /** Lasts longer than the JVM remembers, at the shortest interval; and more would fill its memory if it never forgets. */
-    private static final int SPELLINGS = 1 << 10;
+    private static final int MAX_CASE_VARIANTS = 1 << 10;
 
     private final String name;
     private final int port;
     private final Resolver resolver;
-    private int asked;
+    private int lookupCount;
 
     public DnsDiscovery(String name, int port) {
         this(name, port, InetAddress::getAllByName);
@@ -44,52 +44,53 @@ public final class DnsDiscovery implements Discovery {
     }
 
     @Override
-    public Answer ask() throws IOException {
+    public LookupResult lookup() throws IOException {
         SortedSet<ContactPoint> contacts = new TreeSet<>();
-        List<String> complaints = new ArrayList<>();
+        List<String> warnings = new ArrayList<>();
         try {
             for (InetAddress address : resolve()) {
-                if (contacts.size() == MOST_CONTACTS) {
-                    complaints.add(name + " has more than " + MOST_CONTACTS + " addresses; the rest is left out");
+                if (contacts.size() == MAX_CONTACTS) {
+                    warnings.add(
+                            "DNS name [" + name + "] has more than " + MAX_CONTACTS + " addresses; ignoring the rest");
                     break;
                 }
-                contacts.add(new ContactPoint(hostOf(address), port));
+                contacts.add(new ContactPoint(formatHost(address), port));
             }
         } catch (UnknownHostException e) {
             throw new IOException(
-                    "the name " + name + " gave no address; it has none, or its server does not answer: "
+                    "failed to resolve DNS name [" + name + "]; it has no address, or the DNS server does not answer: "
                             + e.getMessage(),
                     e);
         }
-        return new Answer(contacts, complaints);
+        return new LookupResult(contacts, warnings);
     }
 
     private InetAddress[] resolve() throws UnknownHostException {
-        asked++;
+        lookupCount++;
         try {
-            return resolver.resolve(spelling(name, asked));
+            return resolver.resolve(caseVariant(name, lookupCount));
         } catch (UnknownHostException unknown) {
             return resolver.resolve(name);
         }
     }
 
     /** The name with other letters in upper case for each number, as far as it has enough of them. */
-    static String spelling(String name, int number) {
-        StringBuilder spelled = new StringBuilder(name.toLowerCase(Locale.ROOT));
-        int bits = number % SPELLINGS;
-        for (int i = 0; i < spelled.length(); i++) {
-            if (Character.isLowerCase(spelled.charAt(i))) {
+    static String caseVariant(String name, int variantIndex) {
+        StringBuilder variant = new StringBuilder(name.toLowerCase(Locale.ROOT));
+        int bits = variantIndex % MAX_CASE_VARIANTS;
+        for (int i = 0; i < variant.length(); i++) {
+            if (Character.isLowerCase(variant.charAt(i))) {
                 if ((bits & 1) == 1) {
-                    spelled.setCharAt(i, Character.toUpperCase(spelled.charAt(i)));
+                    variant.setCharAt(i, Character.toUpperCase(variant.charAt(i)));
                 }
                 bits >>= 1;
             }
         }
-        return spelled.toString();
+        return variant.toString();
     }
 
     /** As Artery writes it: an IPv6 address stands in brackets, without a zone. */
-    private static String hostOf(InetAddress address) {
+    private static String formatHost(InetAddress address) {
         String host = address.getHostAddress();
         return address instanceof Inet6Address ? "[" + host.replaceAll("%.*", "") + "]" : host;
     }

@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
  * A file with one {@code host:port} a line, or what {@link AddressLine} reads as such; {@code #} begins a comment, and at the
  * beginning of a line {@code ;} and {@code //} do. It is read anew each time, at most 64 KiB.
  */
-public final class FileDiscovery implements Discovery {
-    private static final int MOST_BYTES = 64 * 1_024;
-    private static final int MOST_COMPLAINTS = 5;
+public final class FileDiscovery implements ContactPointDiscovery {
+    private static final int MAX_BYTES = 64 * 1_024;
+    private static final int MAX_WARNINGS = 5;
     private static final Pattern COMMENT = Pattern.compile("^[\\s\\uFEFF]*(;|//).*|#.*");
 
     private final Path file;
@@ -30,54 +30,54 @@ public final class FileDiscovery implements Discovery {
     }
 
     @Override
-    public Answer ask() throws IOException {
+    public LookupResult lookup() throws IOException {
         try (InputStream stream = Files.newInputStream(file)) {
-            byte[] bytes = stream.readNBytes(MOST_BYTES + 1);
-            if (bytes.length > MOST_BYTES) {
-                throw new IOException("the file has more than 64 KiB");
+            byte[] bytes = stream.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new IOException("the file is larger than 64 KiB");
             }
-            return parse(new String(bytes, charsetOf(bytes)));
+            return parse(new String(bytes, detectCharset(bytes)));
         } catch (IOException e) {
-            throw new IOException("cannot read contact points from " + file + ": " + e.getMessage(), e);
+            throw new IOException("failed to read contact points from [" + file + "]: " + e.getMessage(), e);
         }
     }
 
     /** What Windows calls Unicode begins with a mark. */
-    private static Charset charsetOf(byte[] bytes) {
-        boolean isMarked = bytes.length >= 2
+    private static Charset detectCharset(byte[] bytes) {
+        boolean hasByteOrderMark = bytes.length >= 2
                 && ((bytes[0] == (byte) 0xFF && bytes[1] == (byte) 0xFE)
                         || (bytes[0] == (byte) 0xFE && bytes[1] == (byte) 0xFF));
-        return isMarked ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        return hasByteOrderMark ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     }
 
-    private Answer parse(String text) {
+    private LookupResult parse(String text) {
         SortedSet<ContactPoint> contacts = new TreeSet<>();
-        List<String> complaints = new ArrayList<>();
-        int number = 0;
+        List<String> warnings = new ArrayList<>();
+        int lineNumber = 0;
         for (String line : text.lines().toList()) {
-            number++;
-            AddressLine read = AddressLine.read(COMMENT.matcher(line).replaceFirst(""));
-            for (String fault : read.faults()) {
-                complaints.add(file + " line " + number + " " + fault + "; it is left out");
+            lineNumber++;
+            AddressLine parsed = AddressLine.parse(COMMENT.matcher(line).replaceFirst(""));
+            for (String error : parsed.errors()) {
+                warnings.add("[" + file + "] line " + lineNumber + " " + error + "; ignoring this entry");
             }
-            contacts.addAll(read.contacts().stream()
-                    .limit(MOST_CONTACTS - contacts.size())
+            contacts.addAll(parsed.contacts().stream()
+                    .limit(MAX_CONTACTS - contacts.size())
                     .toList());
-            if (contacts.size() == MOST_CONTACTS) {
-                complaints.add(file + " holds " + MOST_CONTACTS + " contact points or more; the rest is left out");
+            if (contacts.size() == MAX_CONTACTS) {
+                warnings.add("[" + file + "] contains " + MAX_CONTACTS + " or more contact points; ignoring the rest");
                 break;
             }
         }
-        return new Answer(contacts, fewOf(complaints));
+        return new LookupResult(contacts, truncateWarnings(warnings));
     }
 
     /** A file that is something else altogether is not copied into the log. */
-    private static List<String> fewOf(List<String> complaints) {
-        if (complaints.size() <= MOST_COMPLAINTS) {
-            return complaints;
+    private static List<String> truncateWarnings(List<String> warnings) {
+        if (warnings.size() <= MAX_WARNINGS) {
+            return warnings;
         }
-        List<String> few = new ArrayList<>(complaints.subList(0, MOST_COMPLAINTS));
-        few.add("and " + (complaints.size() - MOST_COMPLAINTS) + " more lines like these");
-        return few;
+        List<String> truncated = new ArrayList<>(warnings.subList(0, MAX_WARNINGS));
+        truncated.add("and " + (warnings.size() - MAX_WARNINGS) + " more lines like these");
+        return truncated;
     }
 }

@@ -12,7 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The members of this node's data centre, as it sees them.
+ * The members of this node's data center, as it sees them.
  *
  * <p>Two nodes may see different ones, but not very different ones: a member becomes up, exits or is removed only when everybody
  * who is not down has seen what it was before. So who is {@link #certain} for one node is at least {@link #possible} for every
@@ -35,9 +35,10 @@ public record Census(List<Voter> voters) {
     public Census {
         List<Voter> sorted = new ArrayList<>(voters);
         sorted.sort(Comparator.comparing(Voter::node));
-        for (int next = 1; next < sorted.size(); next++) {
-            if (sorted.get(next).node().equals(sorted.get(next - 1).node())) {
-                throw new IllegalArgumentException("voters must differ, were twice " + sorted.get(next));
+        for (int index = 1; index < sorted.size(); index++) {
+            if (sorted.get(index).node().equals(sorted.get(index - 1).node())) {
+                throw new IllegalArgumentException(
+                        "voters must be distinct, found a duplicate of " + sorted.get(index));
             }
         }
         voters = List.copyOf(sorted);
@@ -88,17 +89,17 @@ public record Census(List<Voter> voters) {
 
     /** Who is decided to be out and not removed yet. */
     public SortedSet<NodeId> down() {
-        return in(DOWN);
+        return membersIn(DOWN);
     }
 
     /** All that are not down. */
     public SortedSet<NodeId> present() {
-        return in(PRESENT);
+        return membersIn(PRESENT);
     }
 
     /** Who counts, whatever has changed elsewhere meanwhile. */
     public SortedSet<NodeId> certain() {
-        return in(CERTAIN);
+        return membersIn(CERTAIN);
     }
 
     /**
@@ -106,17 +107,17 @@ public record Census(List<Voter> voters) {
      * member like any other.
      */
     public SortedSet<NodeId> possible() {
-        return in(POSSIBLE);
+        return membersIn(POSSIBLE);
     }
 
     /** Who is neither out nor about to leave. */
     public SortedSet<NodeId> staying() {
-        return in(STAYING);
+        return membersIn(STAYING);
     }
 
     /** Who counts if nothing has changed elsewhere. */
     public SortedSet<NodeId> settled() {
-        return in(SETTLED);
+        return membersIn(SETTLED);
     }
 
     /**
@@ -131,8 +132,10 @@ public record Census(List<Voter> voters) {
 
     /** The one that is up while all others are still joining, if so: only it can make them up, so nobody is ahead of it. */
     public Optional<NodeId> founder() {
-        SortedSet<NodeId> others = in(EnumSet.complementOf(EnumSet.of(Phase.JOINING, Phase.WEAKLY_UP)));
-        return others.size() == 1 && others.equals(certain()) ? Optional.of(others.first()) : Optional.empty();
+        SortedSet<NodeId> pastJoining = membersIn(EnumSet.complementOf(EnumSet.of(Phase.JOINING, Phase.WEAKLY_UP)));
+        return pastJoining.size() == 1 && pastJoining.equals(certain())
+                ? Optional.of(pastJoining.first())
+                : Optional.empty();
     }
 
     /**
@@ -140,10 +143,10 @@ public record Census(List<Voter> voters) {
      * then each could be all there is in its own eyes.
      */
     public boolean isWhole(SortedSet<NodeId> side) {
-        return side.containsAll(certain().isEmpty() ? in(EnumSet.allOf(Phase.class)) : possible());
+        return side.containsAll(certain().isEmpty() ? membersIn(EnumSet.allOf(Phase.class)) : possible());
     }
 
-    private SortedSet<NodeId> in(Set<Phase> phases) {
+    private SortedSet<NodeId> membersIn(Set<Phase> phases) {
         SortedSet<NodeId> nodes = new TreeSet<>();
         for (Voter voter : voters) {
             if (phases.contains(voter.phase())) {

@@ -12,23 +12,23 @@ public final class DirectConnections {
     public static final String SETTING = "muster.downing.direct-connections";
 
     /** The role of a member whose connections are not direct, by which the others know it. */
-    public static final String NOT_GIVEN = MembershipView.OWN_ROLES + "behind-proxy";
+    public static final String BEHIND_PROXY_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "behind-proxy";
 
-    private static final String ARTERY = "pekko.remote.artery.";
+    private static final String ARTERY_PREFIX = "pekko.remote.artery.";
 
     private DirectConnections() {}
 
     /** Whether they are at the node with this configuration: as the setting says, or else if it listens where others look for it. */
-    public static boolean areGiven(Config config) {
+    public static boolean areDirect(Config config) {
         if (!isAuto(config)) {
             return config.getBoolean(SETTING);
         }
-        String port = config.getString(ARTERY + "canonical.port");
-        String boundPort = config.getString(ARTERY + "bind.port");
-        String host = config.getString(ARTERY + "canonical.hostname");
-        String boundHost = config.getString(ARTERY + "bind.hostname");
+        String port = config.getString(ARTERY_PREFIX + "canonical.port");
+        String boundPort = config.getString(ARTERY_PREFIX + "bind.port");
+        String host = config.getString(ARTERY_PREFIX + "canonical.hostname");
+        String boundHost = config.getString(ARTERY_PREFIX + "bind.hostname");
         return (boundPort.isEmpty() || boundPort.equals(port))
-                && (boundHost.isEmpty() || boundHost.equals(host) || isSame(host, boundHost));
+                && (boundHost.isEmpty() || boundHost.equals(host) || isBoundToCanonicalHost(host, boundHost));
     }
 
     /** Whether a node is to find that out by itself. */
@@ -36,11 +36,13 @@ public final class DirectConnections {
         return config.getString(SETTING).equalsIgnoreCase("auto");
     }
 
-    private static boolean isSame(String host, String boundHost) {
+    private static boolean isBoundToCanonicalHost(String host, String boundHost) {
         try {
-            InetAddress known = InetAddress.getByName(host);
+            InetAddress canonical = InetAddress.getByName(host);
             InetAddress bound = InetAddress.getByName(boundHost);
-            return bound.isAnyLocalAddress() ? NetworkInterface.getByInetAddress(known) != null : known.equals(bound);
+            return bound.isAnyLocalAddress()
+                    ? NetworkInterface.getByInetAddress(canonical) != null
+                    : canonical.equals(bound);
         } catch (IOException unknown) {
             return false;
         }

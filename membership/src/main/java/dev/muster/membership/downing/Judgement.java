@@ -14,7 +14,7 @@ import java.util.TreeSet;
  */
 public record Judgement(Verdict verdict, SortedSet<NodeId> victims, SortedSet<NodeId> spared) {
     private static final Strategy MAJORITY = new KeepMajority("");
-    private static final SortedSet<NodeId> NOBODY = Collections.emptySortedSet();
+    private static final SortedSet<NodeId> NO_MEMBERS = Collections.emptySortedSet();
 
     /** Copies the nodes. */
     public Judgement {
@@ -25,40 +25,41 @@ public record Judgement(Verdict verdict, SortedSet<NodeId> victims, SortedSet<No
     /** The judgement on {@code picture}: the same wherever the same is seen. */
     public static Judgement of(Picture picture, Strategy strategy) {
         Census census = picture.census();
-        SortedSet<NodeId> gone = new TreeSet<>();
-        SortedSet<Accusation> broken = new TreeSet<>();
+        SortedSet<NodeId> unreachable = new TreeSet<>();
+        SortedSet<Accusation> brokenLinks = new TreeSet<>();
         for (Accusation accusation : picture.accusations()) {
-            if (isOpen(census, accusation.accused()) && census.isIn(accusation.accuser())) {
+            if (isDownable(census, accusation.accused()) && census.isIn(accusation.accuser())) {
                 if (picture.isHeard(accusation.accused())) {
-                    broken.add(accusation);
+                    brokenLinks.add(accusation);
                 } else {
-                    gone.add(accusation.accused());
+                    unreachable.add(accusation.accused());
                 }
             }
         }
-        broken.removeIf(link -> gone.contains(link.accuser()) || gone.contains(link.accused()));
-        Split split = new Split(census, gone);
-        Verdict verdict = gone.isEmpty() ? Verdict.KEEP_ALL : strategy.decide(split);
+        brokenLinks.removeIf(link -> unreachable.contains(link.accuser()) || unreachable.contains(link.accused()));
+        Split split = new Split(census, unreachable);
+        Verdict verdict = unreachable.isEmpty() ? Verdict.KEEP_ALL : strategy.decide(split);
         return verdict == Verdict.DOWN_REACHABLE || verdict == Verdict.DOWN_ALL
-                ? new Judgement(verdict, NOBODY, NOBODY)
-                : withLinks(split, verdict, new BrokenLinks(picture, broken).cover());
+                ? new Judgement(verdict, NO_MEMBERS, NO_MEMBERS)
+                : includeBrokenLinks(
+                        split, verdict, new BrokenLinkResolver(picture, brokenLinks).selectMembersToDown());
     }
 
-    private static Judgement withLinks(Split split, Verdict verdict, SortedSet<NodeId> cover) {
+    private static Judgement includeBrokenLinks(Split split, Verdict verdict, SortedSet<NodeId> cover) {
         if (cover.isEmpty()) {
-            return new Judgement(verdict, split.unreachable(), NOBODY);
+            return new Judgement(verdict, split.unreachable(), NO_MEMBERS);
         }
-        SortedSet<NodeId> rest = Split.without(split.reachable(), cover);
-        if (!MAJORITY.holds(split.census(), rest)) {
+        SortedSet<NodeId> survivors = Split.without(split.reachable(), cover);
+        if (!MAJORITY.holds(split.census(), survivors)) {
             return new Judgement(verdict, split.unreachable(), cover);
         }
         SortedSet<NodeId> victims = new TreeSet<>(split.unreachable());
         victims.addAll(cover);
-        return new Judgement(Verdict.DOWN_UNREACHABLE, victims, NOBODY);
+        return new Judgement(Verdict.DOWN_UNREACHABLE, victims, NO_MEMBERS);
     }
 
     /** Whether it is still to be decided what becomes of {@code node}: the leader removes who is down or exits. */
-    private static boolean isOpen(Census census, NodeId node) {
+    private static boolean isDownable(Census census, NodeId node) {
         return census.isIn(node)
                 && census.find(node)
                         .filter(voter -> voter.phase() == Phase.EXITING)

@@ -9,11 +9,11 @@ import java.util.SortedSet;
  * unlike there, ties go by all who are counted, and who is down counts until it is removed (ADR 10).
  *
  * @param role only members with it are counted; all if it is empty
- * @param ties which of two equal sides goes on
+ * @param tieBreaker which of two equal sides goes on
  */
-public record KeepMajority(String role, Ties ties) implements Strategy {
+public record KeepMajority(String role, TieBreaker tieBreaker) implements Strategy {
     /** Which of two equal sides goes on. */
-    public enum Ties {
+    public enum TieBreaker {
         /** That with the lowest address. */
         LOWEST_ADDRESS,
         /** Either, once the store has struck out the other. */
@@ -22,7 +22,7 @@ public record KeepMajority(String role, Ties ties) implements Strategy {
 
     /** The side with the lowest address wins a tie. */
     public KeepMajority(String role) {
-        this(role, Ties.LOWEST_ADDRESS);
+        this(role, TieBreaker.LOWEST_ADDRESS);
     }
 
     @Override
@@ -31,12 +31,12 @@ public record KeepMajority(String role, Ties ties) implements Strategy {
         if (members.isEmpty()) {
             return Verdict.DOWN_ALL;
         }
-        SortedSet<NodeId> here = Split.without(members, split.unreachable());
-        SortedSet<NodeId> there = Split.among(members, split.unreachable());
-        if (ties == Ties.STORE) {
-            return here.size() < there.size() ? Verdict.DOWN_REACHABLE : Verdict.DOWN_UNREACHABLE;
+        SortedSet<NodeId> thisSide = Split.without(members, split.unreachable());
+        SortedSet<NodeId> otherSide = Split.among(members, split.unreachable());
+        if (tieBreaker == TieBreaker.STORE) {
+            return thisSide.size() < otherSide.size() ? Verdict.DOWN_REACHABLE : Verdict.DOWN_UNREACHABLE;
         }
-        if (!isAhead(here, there)) {
+        if (!outvotes(thisSide, otherSide)) {
             return Verdict.DOWN_REACHABLE;
         }
         return holds(split.census(), split.reachable()) ? Verdict.DOWN_UNREACHABLE : Verdict.DOWN_ALL;
@@ -45,17 +45,19 @@ public record KeepMajority(String role, Ties ties) implements Strategy {
     @Override
     public boolean holds(Census census, SortedSet<NodeId> side) {
         Census counted = census.withRole(role);
-        SortedSet<NodeId> here = Split.among(counted.certain(), side);
-        return isAhead(here, Split.without(counted.possible(), side))
-                || census.founder().filter(founder -> here.contains(founder)).isPresent()
+        SortedSet<NodeId> thisSide = Split.among(counted.certain(), side);
+        return outvotes(thisSide, Split.without(counted.possible(), side))
+                || census.founder()
+                        .filter(founder -> thisSide.contains(founder))
+                        .isPresent()
                 || census.isWhole(side);
     }
 
-    private static boolean isAhead(SortedSet<NodeId> here, SortedSet<NodeId> there) {
-        if (here.size() != there.size()) {
-            return here.size() > there.size();
+    private static boolean outvotes(SortedSet<NodeId> thisSide, SortedSet<NodeId> otherSide) {
+        if (thisSide.size() != otherSide.size()) {
+            return thisSide.size() > otherSide.size();
         }
-        return !here.isEmpty() && here.first().compareTo(there.first()) < 0;
+        return !thisSide.isEmpty() && thisSide.first().compareTo(otherSide.first()) < 0;
     }
 
     @Override

@@ -27,9 +27,9 @@ public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
         if (members.isEmpty()) {
             return Verdict.DOWN_ALL;
         }
-        SortedSet<NodeId> here = Split.without(members, split.unreachable());
-        boolean hasOldest = here.contains(byAge(counted, members).get(0).node());
-        if (!goesOn(hasOldest, here.size(), members.size() - here.size())) {
+        SortedSet<NodeId> thisSide = Split.without(members, split.unreachable());
+        boolean hasOldest = thisSide.contains(sortByAge(counted, members).get(0).node());
+        if (!survives(hasOldest, thisSide.size(), members.size() - thisSide.size())) {
             return Verdict.DOWN_REACHABLE;
         }
         return holds(split.census(), split.reachable()) ? Verdict.DOWN_UNREACHABLE : Verdict.DOWN_ALL;
@@ -38,24 +38,24 @@ public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
     @Override
     public boolean holds(Census census, SortedSet<NodeId> side) {
         Census counted = census.withRole(role);
-        int here = Split.among(counted.certain(), side).size();
-        int there = Split.without(counted.possible(), side).size();
-        return census.isWhole(side) || goesOn(hasOldest(counted, side), here, there);
+        int thisSide = Split.among(counted.certain(), side).size();
+        int otherSide = Split.without(counted.possible(), side).size();
+        return census.isWhole(side) || survives(hasOldest(counted, side), thisSide, otherSide);
     }
 
     /** With {@link IfAlone#DOWN}, two of three will do: to have the oldest, to be two, and to miss no more than one. */
-    private boolean goesOn(boolean hasOldest, int here, int there) {
-        boolean isAlone = here < 2;
-        boolean isMostlyHere = there < 2;
+    private boolean survives(boolean hasOldest, int thisSide, int otherSide) {
+        boolean isAlone = thisSide < 2;
+        boolean isAtMostOneMissing = otherSide < 2;
         return switch (ifAlone) {
             case KEEP -> hasOldest;
-            case DOWN -> hasOldest ? !isAlone || isMostlyHere : !isAlone && isMostlyHere;
+            case DOWN -> hasOldest ? !isAlone || isAtMostOneMissing : !isAlone && isAtMostOneMissing;
         };
     }
 
     /** Whether {@code side} has the oldest, whoever that is for others: if it leaves or is down, the next one may be, too. */
     private static boolean hasOldest(Census counted, SortedSet<NodeId> side) {
-        for (Voter voter : byAge(counted, counted.established())) {
+        for (Voter voter : sortByAge(counted, counted.established())) {
             if (!side.contains(voter.node())) {
                 return false;
             }
@@ -66,9 +66,9 @@ public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
         return false;
     }
 
-    private static List<Voter> byAge(Census census, SortedSet<NodeId> among) {
+    private static List<Voter> sortByAge(Census census, SortedSet<NodeId> nodes) {
         return census.voters().stream()
-                .filter(voter -> among.contains(voter.node()))
+                .filter(voter -> nodes.contains(voter.node()))
                 .sorted(Comparator.comparingInt(Voter::age).thenComparing(Voter::node))
                 .toList();
     }

@@ -10,24 +10,24 @@ import java.util.SortedSet;
  * when the referee is lost, so is the cluster.
  *
  * @param referee where that member listens
- * @param least how many members that side needs, the referee included; at least 1
+ * @param minMembers how many members that side needs, the referee included; at least 1
  */
-public record KeepReferee(ContactPoint referee, int least) implements Strategy {
+public record KeepReferee(ContactPoint referee, int minMembers) implements Strategy {
     /** Checks the least size. */
     public KeepReferee {
-        if (least < 1) {
-            throw new IllegalArgumentException("least must be at least 1, was " + least);
+        if (minMembers < 1) {
+            throw new IllegalArgumentException("least must be at least 1, was " + minMembers);
         }
     }
 
     @Override
     public Verdict decide(Split split) {
         SortedSet<NodeId> members = split.census().settled();
-        SortedSet<NodeId> here = Split.without(members, split.unreachable());
+        SortedSet<NodeId> thisSide = Split.without(members, split.unreachable());
         if (!hasReferee(members)) {
             return Verdict.DOWN_ALL;
         }
-        if (!hasReferee(here)) {
+        if (!hasReferee(thisSide)) {
             return Verdict.DOWN_REACHABLE;
         }
         return holds(split.census(), split.reachable()) ? Verdict.DOWN_UNREACHABLE : Verdict.DOWN_ALL;
@@ -35,14 +35,14 @@ public record KeepReferee(ContactPoint referee, int least) implements Strategy {
 
     @Override
     public boolean holds(Census census, SortedSet<NodeId> side) {
-        SortedSet<NodeId> here = Split.among(census.certain(), side);
-        return census.isWhole(side) || (hasReferee(here) && here.size() >= least);
+        SortedSet<NodeId> thisSide = Split.among(census.certain(), side);
+        return census.isWhole(side) || (hasReferee(thisSide) && thisSide.size() >= minMembers);
     }
 
     private boolean hasReferee(SortedSet<NodeId> nodes) {
         return nodes.stream()
-                .map(node -> HostName.normal(node.contactPoint()))
-                .anyMatch(HostName.normal(referee)::equals);
+                .map(node -> HostName.canonicalize(node.contactPoint()))
+                .anyMatch(HostName.canonicalize(referee)::equals);
     }
 
     @Override

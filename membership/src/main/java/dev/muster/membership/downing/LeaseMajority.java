@@ -30,7 +30,7 @@ public record LeaseMajority(String role, Duration minorityDelay, Duration releas
     }
 
     /** How long the side that sees {@code split} lets the other one try first. */
-    public Duration delay(Split split) {
+    public Duration acquireDelay(Split split) {
         boolean isMinority = new KeepMajority(role).decide(split) == Verdict.DOWN_REACHABLE;
         return isMinority ? minorityDelay : Duration.ZERO;
     }

@@ -13,7 +13,7 @@ import java.util.TreeSet;
  * All that one node sees when it decides: what the members have told each other through Pekko's gossip, and what SWIM holds of
  * them here.
  *
- * @param census the members of this node's data centre
+ * @param census the members of this node's data center
  * @param accusations who does not reach whom
  * @param seen who has seen the newest state of the gossip
  * @param statuses what SWIM holds of members; empty where it does not run
@@ -43,8 +43,8 @@ public record Picture(
     /** Whether an accused member is heard of all the same, so that it is the link that is broken. */
     public boolean isHeard(NodeId accused) {
         Status status = statuses.get(accused);
-        boolean isKnown = isolation == Isolation.CONNECTED && status != null;
-        return isKnown ? status == Status.ALIVE : seen.contains(accused);
+        boolean hasSwimStatus = isolation == Isolation.CONNECTED && status != null;
+        return hasSwimStatus ? status == Status.ALIVE : seen.contains(accused);
     }
 
     /** Who is accused by anybody. */
@@ -58,7 +58,7 @@ public record Picture(
     public SortedSet<NodeId> doubted() {
         SortedSet<NodeId> doubted = accused();
         for (Voter voter : census.voters()) {
-            if (voter.phase() == Phase.DOWN || isDoubted(voter.node())) {
+            if (voter.phase() == Phase.DOWN || isSuspectedBySwim(voter.node())) {
                 doubted.add(voter.node());
             }
         }
@@ -68,14 +68,14 @@ public record Picture(
 
     /** Whether another run than {@code node} listens at its address, and that one is not known any more. */
     public boolean isAnotherThere(NodeId node) {
-        SortedMap<NodeId, Status> there = statuses.subMap(
+        SortedMap<NodeId, Status> atSameAddress = statuses.subMap(
                 new NodeId(node.host(), node.port(), Long.MIN_VALUE),
                 new NodeId(node.host(), node.port(), Long.MAX_VALUE));
-        return !there.containsKey(node) && there.containsValue(Status.ALIVE);
+        return !atSameAddress.containsKey(node) && atSameAddress.containsValue(Status.ALIVE);
     }
 
     /** Whether SWIM doubts {@code node}, or knows that this run has ended. */
-    boolean isDoubted(NodeId node) {
+    boolean isSuspectedBySwim(NodeId node) {
         return isolation == Isolation.CONNECTED && statuses.getOrDefault(node, Status.ALIVE) != Status.ALIVE;
     }
 }

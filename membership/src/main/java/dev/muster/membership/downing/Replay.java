@@ -13,13 +13,13 @@ import java.util.Optional;
  * strategies would have done. Needs no actor system.
  */
 public final class Replay {
-    private static final int SAME = 0;
-    private static final int DIFFERENT = 1;
-    private static final int WRONG_USE = 2;
+    private static final int EXIT_OK = 0;
+    private static final int EXIT_MISMATCH = 1;
+    private static final int EXIT_USAGE = 2;
 
     private final PrintStream out;
-    private int found;
-    private int different;
+    private int decisionCount;
+    private int mismatchCount;
 
     private Replay(PrintStream out) {
         this.out = out;
@@ -33,48 +33,50 @@ public final class Replay {
     static int run(PrintStream out, PrintStream err, String... arguments) {
         if (arguments.length != 2 || !arguments[0].equals("replay")) {
             err.println("usage: muster sbr replay FILE");
-            return WRONG_USE;
+            return EXIT_USAGE;
         }
         Replay replay = new Replay(out);
-        try (BufferedReader lines = LogFile.open(Path.of(arguments[1]))) {
-            int number = 0;
+        try (BufferedReader lines = LogFileReader.open(Path.of(arguments[1]))) {
+            int lineNumber = 0;
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                number++;
-                replay.line(number, line);
+                lineNumber++;
+                replay.replayLine(lineNumber, line);
             }
         } catch (NoSuchFileException missing) {
-            err.println("muster: there is no file " + arguments[1]);
-            return WRONG_USE;
+            err.println("muster: file not found: " + arguments[1]);
+            return EXIT_USAGE;
         } catch (IOException | InvalidPathException failure) {
             err.println("muster: cannot read " + arguments[1] + ": " + failure.getMessage());
-            return WRONG_USE;
+            return EXIT_USAGE;
         }
-        if (replay.found == 0) {
-            out.println("no decision is in this log; nodes log theirs at INFO, and serve the last ones at /decisions");
+        if (replay.decisionCount == 0) {
+            out.println("no downing decisions found in this log; nodes log them at INFO and serve the most "
+                    + "recent ones at /decisions");
         }
-        out.println(replay.found + " decisions, " + replay.different + " damaged or judged otherwise now");
-        return replay.different == 0 ? SAME : DIFFERENT;
+        out.println(replay.decisionCount + " decisions, " + replay.mismatchCount
+                + " malformed or evaluated differently now");
+        return replay.mismatchCount == 0 ? EXIT_OK : EXIT_MISMATCH;
     }
 
-    private void line(int number, String line) {
+    private void replayLine(int lineNumber, String line) {
         try {
-            Optional<Decision> decision = DecisionText.read(line);
-            decision.map(Review::of).ifPresent(review -> tell(number, review));
-        } catch (IllegalArgumentException damage) {
-            found++;
-            different++;
-            out.println("line " + number + ": " + damage.getMessage());
+            Optional<Decision> decision = DecisionLogFormat.parse(line);
+            decision.map(DecisionReview::of).ifPresent(review -> printReview(lineNumber, review));
+        } catch (IllegalArgumentException malformed) {
+            decisionCount++;
+            mismatchCount++;
+            out.println("line " + lineNumber + ": " + malformed.getMessage());
         }
     }
 
-    private void tell(int number, Review review) {
-        found++;
-        out.println("line " + number + ": " + review.sentence());
-        if (!review.isSame()) {
-            different++;
-            out.println("  JUDGED OTHERWISE NOW: " + review.judgement() + ", then "
+    private void printReview(int lineNumber, DecisionReview review) {
+        decisionCount++;
+        out.println("line " + lineNumber + ": " + review.summary());
+        if (!review.matchesOriginal()) {
+            mismatchCount++;
+            out.println("  EVALUATED DIFFERENTLY: now " + review.judgement() + ", originally "
                     + review.decision().judgement());
         }
-        review.alternatives().forEach(alternative -> out.println("  " + alternative));
+        review.describeAlternatives().forEach(alternative -> out.println("  " + alternative));
     }
 }

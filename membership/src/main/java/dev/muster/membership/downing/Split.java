@@ -24,15 +24,15 @@ public record Split(Census census, SortedSet<NodeId> unreachable) {
 
     /** Those of {@code nodes} that are not among {@code others}. */
     public static SortedSet<NodeId> without(SortedSet<NodeId> nodes, SortedSet<NodeId> others) {
-        SortedSet<NodeId> rest = new TreeSet<>(nodes);
-        rest.removeAll(others);
-        return rest;
+        SortedSet<NodeId> difference = new TreeSet<>(nodes);
+        difference.removeAll(others);
+        return difference;
     }
 
     /** Those of {@code nodes} that are among {@code others}, too. */
     public static SortedSet<NodeId> among(SortedSet<NodeId> nodes, SortedSet<NodeId> others) {
-        SortedSet<NodeId> both = new TreeSet<>(nodes);
-        both.retainAll(others);
-        return both;
+        SortedSet<NodeId> intersection = new TreeSet<>(nodes);
+        intersection.retainAll(others);
+        return intersection;
     }
 }

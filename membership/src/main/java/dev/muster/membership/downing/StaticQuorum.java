@@ -21,7 +21,7 @@ public record StaticQuorum(int size, String role) implements Strategy {
     @Override
     public Verdict decide(Split split) {
         SortedSet<NodeId> members = split.census().withRole(role).settled();
-        if (isTooMany(members)) {
+        if (allowsTwoQuorums(members)) {
             return Verdict.DOWN_ALL;
         }
         if (Split.without(members, split.unreachable()).size() < size) {
@@ -33,12 +33,12 @@ public record StaticQuorum(int size, String role) implements Strategy {
     @Override
     public boolean holds(Census census, SortedSet<NodeId> side) {
         Census counted = census.withRole(role);
-        boolean isQuorum = !isTooMany(counted.established())
+        boolean isQuorum = !allowsTwoQuorums(counted.established())
                 && Split.among(counted.certain(), side).size() >= size;
         return isQuorum || census.isWhole(side);
     }
 
-    private boolean isTooMany(SortedSet<NodeId> members) {
+    private boolean allowsTwoQuorums(SortedSet<NodeId> members) {
         return members.size() > 2 * size - 1;
     }
 

@@ -36,7 +36,7 @@ public record Voter(NodeId node, Phase phase, int age, SortedSet<String> roles) 
     }
 
     /** The same member in another phase. */
-    public Voter in(Phase next) {
-        return new Voter(node, next, age, roles);
+    public Voter in(Phase newPhase) {
+        return new Voter(node, newPhase, age, roles);
     }
 }

@@ -14,20 +14,20 @@ import java.util.random.RandomGenerator;
  * founder's clock was wrong the younger cluster counts as the older one, for everybody.
  */
 final class ClusterIds {
-    private static final int CHANCE_BITS = 20;
-    private static final long MARK = 0xFFFL << 52;
-    private static final long MOST_SECONDS = 0xFFFF_FFFFL;
+    private static final int RANDOM_BITS = 20;
+    private static final long MARKER = 0xFFFL << 52;
+    private static final long MAX_SECONDS = 0xFFFF_FFFFL;
 
     private ClusterIds() {}
 
     /** An id for a cluster that is formed now; never 0. */
-    static long draw(long epochSeconds, RandomGenerator random) {
-        long seconds = Math.min(MOST_SECONDS, Math.max(0, epochSeconds));
-        return MARK | seconds << CHANCE_BITS | random.nextLong() >>> (Long.SIZE - CHANCE_BITS);
+    static long generate(long epochSeconds, RandomGenerator random) {
+        long seconds = Math.min(MAX_SECONDS, Math.max(0, epochSeconds));
+        return MARKER | seconds << RANDOM_BITS | random.nextLong() >>> (Long.SIZE - RANDOM_BITS);
     }
 
-    /** Whether the cluster {@code one} was formed before {@code other}. */
-    static boolean isOlder(long one, long other) {
-        return Long.compareUnsigned(one, other) < 0;
+    /** Whether the cluster {@code clusterId} was formed before {@code otherClusterId}. */
+    static boolean isOlder(long clusterId, long otherClusterId) {
+        return Long.compareUnsigned(clusterId, otherClusterId) < 0;
     }
 }

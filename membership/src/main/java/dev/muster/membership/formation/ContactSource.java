@@ -17,7 +17,7 @@ public sealed interface ContactSource {
         public Listed {
             contacts = Collections.unmodifiableSortedSet(new TreeSet<>(contacts));
             if (contacts.isEmpty()) {
-                throw new IllegalArgumentException("contacts must hold at least one, was empty");
+                throw new IllegalArgumentException("contacts must contain at least one contact point, was empty");
             }
         }
     }

@@ -2,13 +2,13 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.discovery.ContactSearch;
-import dev.muster.membership.discovery.Discovery;
+import dev.muster.membership.discovery.ContactPointDiscovery;
+import dev.muster.membership.discovery.ContactPointSearch;
 import dev.muster.membership.formation.FormationCodec.Packet;
+import dev.muster.membership.lease.ClusterRecordClient;
 import dev.muster.membership.lease.DowningExtension;
-import dev.muster.membership.lease.Records;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.swim.Fact;
+import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.SwimExtension;
@@ -42,35 +42,35 @@ import org.apache.pekko.cluster.ClusterEvent.MemberLeft;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 import org.jspecify.annotations.Nullable;
 
-/** Drives {@link Formation}: asks for contact points, passes on what SWIM and Pekko say, carries its outputs out. */
-final class FormationActor extends AbstractBehavior<FormationActor.Command> implements Output.Handler {
-    private static final int MOST_PATIENCE_FACTOR = 3;
-    private static final Duration LEASE_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration WORTH_TELLING = Duration.ofSeconds(5);
+/** Drives {@link FormationProtocol}: asks for contact points, passes on what SWIM and Pekko say, carries its outputs out. */
+final class FormationActor extends AbstractBehavior<FormationActor.Command> implements FormationOutput.Handler {
+    private static final int LOOKUP_OVERDUE_INTERVALS = 3;
+    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration STATUS_LOG_DELAY = Duration.ofSeconds(5);
 
     /** What the actor is told. */
     sealed interface Command {}
 
     /** A frame that arrived, not yet looked at. */
-    record Received(ControlFrame frame) implements Command {}
+    record FrameReceived(ControlFrame frame) implements Command {}
 
     /** An event of Pekko's cluster. */
-    record Followed(ClusterDomainEvent event) implements Command {}
+    record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
     /** What SWIM holds of a node has changed. */
-    record Learned(Fact fact) implements Command {}
+    record PeerUpdated(MemberState update) implements Command {}
 
-    private record Answered(Discovery.Answer answer) implements Command {}
+    private record LookupSucceeded(ContactPointDiscovery.LookupResult result) implements Command {}
 
-    private record Unanswered(String why) implements Command {}
+    private record LookupFailed(String reason) implements Command {}
 
-    private record Recorded(Records.Seen seen) implements Command {}
+    private record RecordReceived(ClusterRecordClient.ProbedRecord snapshot) implements Command {}
 
-    private record Unrecorded(String why) implements Command {}
+    private record RecordRequestFailed(String reason) implements Command {}
 
-    private record Admitted(Output.Join join) implements Command {}
+    private record AdmissionGranted(FormationOutput.Join join) implements Command {}
 
-    private record NotAdmitted(String why) implements Command {}
+    private record AdmissionDenied(String reason) implements Command {}
 
     private enum Timer implements Command {
         TICK,
@@ -83,97 +83,109 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     /**
      * What the actor works with.
      *
-     * @param formation the machine, from now on the actor's own
-     * @param discovery asked on {@code blocking}, one question at a time
+     * @param protocol the machine, from now on the actor's own
+     * @param discovery asked on {@code blockingExecutor}, one question at a time
      * @param search which contact points are looked for, from now on the actor's own
      * @param admission completes once this node may join those nodes; never, if it must not
      * @param status where others read how it goes
-     * @param records what the store keeps of the cluster; null where none does
+     * @param recordClient what the store keeps of the cluster; null where none does
      */
-    record Setup(
+    record Dependencies(
             NodeId self,
-            Formation formation,
+            FormationProtocol protocol,
             FormationSettings settings,
             FormationCodec codec,
             ControlTransport transport,
             SwimExtension swim,
             Cluster cluster,
-            DowningExtension lease,
-            Discovery discovery,
-            ContactSearch search,
-            Executor blocking,
+            DowningExtension downing,
+            ContactPointDiscovery discovery,
+            ContactPointSearch search,
+            Executor blockingExecutor,
             Function<List<NodeId>, CompletionStage<?>> admission,
             FormationStatus status,
-            @Nullable Records records) {}
+            @Nullable ClusterRecordClient recordClient) {}
 
-    private final Setup setup;
-    private final Formation formation;
+    private final Dependencies dependencies;
+    private final FormationProtocol protocol;
     private final TimerScheduler<Command> timers;
-    private final SortedMap<NodeId, Standing> group = new TreeMap<>();
+    private final SortedMap<NodeId, AdvertisedState> peers = new TreeMap<>();
     private final Set<NodeId> members = new TreeSet<>();
-    private final ContactSearch search;
-    private Output.@Nullable Join join;
-    private ClusterRecord known = ClusterRecord.NONE;
+    private final ContactPointSearch search;
+    private FormationOutput.@Nullable Join join;
+    private ClusterRecord lastRecord = ClusterRecord.NONE;
 
-    private FormationActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
+    private FormationActor(ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies dependencies) {
         super(context);
         context.setLoggerName(FormationActor.class);
-        this.setup = setup;
-        this.formation = setup.formation();
-        this.search = setup.search();
+        this.dependencies = dependencies;
+        this.protocol = dependencies.protocol();
+        this.search = dependencies.search();
         this.timers = timers;
-        timers.startTimerWithFixedDelay(Timer.LEASE, LEASE_INTERVAL);
-        ask();
-        carryOut(formation.tick(now()));
+        timers.startTimerWithFixedDelay(Timer.LEASE, LEASE_CHECK_INTERVAL);
+        startLookup();
+        execute(protocol.tick(nowNanos()));
     }
 
-    /** An actor that runs {@code setup}; it is to be told the cluster's events and SWIM's facts. */
-    static Behavior<Command> create(Setup setup) {
-        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new FormationActor(context, timers, setup)));
+    /** An actor that runs {@code dependencies}; it is to be told the cluster's events and SWIM's facts. */
+    static Behavior<Command> create(Dependencies dependencies) {
+        return Behaviors.setup(
+                context -> Behaviors.withTimers(timers -> new FormationActor(context, timers, dependencies)));
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Received.class, received -> receive(received.frame()))
-                .onMessage(Learned.class, learned -> learn(learned.fact()))
-                .onMessage(Followed.class, followed -> follow(followed.event()))
-                .onMessage(Answered.class, answered -> take(answered.answer()))
-                .onMessage(Unanswered.class, unanswered -> askLater(unanswered.why()))
-                .onMessage(Admitted.class, admitted -> join(admitted))
-                .onMessage(NotAdmitted.class, this::stayOut)
-                .onMessage(Recorded.class, recorded -> take(recorded.seen()))
-                .onMessage(Unrecorded.class, unrecorded -> carryOut(formation.recordFailed(now(), unrecorded.why())))
-                .onMessageEquals(Timer.TICK, () -> carryOut(formation.tick(now())))
+                .onMessage(FrameReceived.class, frameReceived -> onFrame(frameReceived.frame()))
+                .onMessage(PeerUpdated.class, peerUpdated -> onPeerUpdated(peerUpdated.update()))
+                .onMessage(
+                        ClusterEventReceived.class,
+                        clusterEventReceived -> onClusterEvent(clusterEventReceived.event()))
+                .onMessage(LookupSucceeded.class, lookupSucceeded -> onLookupSucceeded(lookupSucceeded.result()))
+                .onMessage(LookupFailed.class, lookupFailed -> finishLookup(lookupFailed.reason()))
+                .onMessage(AdmissionGranted.class, admissionGranted -> onAdmissionGranted(admissionGranted))
+                .onMessage(AdmissionDenied.class, this::onAdmissionDenied)
+                .onMessage(RecordReceived.class, recordReceived -> onRecordReceived(recordReceived.snapshot()))
+                .onMessage(
+                        RecordRequestFailed.class,
+                        recordRequestFailed ->
+                                execute(protocol.onRecordFailure(nowNanos(), recordRequestFailed.reason())))
+                .onMessageEquals(Timer.TICK, () -> execute(protocol.tick(nowNanos())))
                 .onMessageEquals(
                         Timer.LEASE,
-                        () -> carryOut(formation.mayAct(now(), setup.lease().isValid())))
-                .onMessageEquals(Timer.ASK, this::ask)
-                .onMessageEquals(Timer.TELL, this::tellWait)
-                .onMessageEquals(Timer.OVERDUE, () -> complain("the source of contact points does not answer"))
-                .onSignal(PostStop.class, stopped -> end())
+                        () -> execute(protocol.onLeaseStatus(
+                                nowNanos(), dependencies.downing().mayAct())))
+                .onMessageEquals(Timer.ASK, this::startLookup)
+                .onMessageEquals(Timer.TELL, this::logStatus)
+                .onMessageEquals(
+                        Timer.OVERDUE,
+                        () -> reportDiscoveryProblem(
+                                "the lookup is overdue; the DNS server or file system does not answer"))
+                .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
 
     /** Whoever waits for the cluster is told, whyever this ends; after an orderly end nobody does. */
-    private Behavior<Command> end() {
-        setup.status().dissolved("stopped to look for its cluster; the log says why");
+    private Behavior<Command> onPostStop() {
+        dependencies.status().markDissolved("stopped looking for a cluster; see the log for the cause");
         return this;
     }
 
     // ---- contact points
 
-    private Behavior<Command> ask() {
+    private Behavior<Command> startLookup() {
         timers.startSingleTimer(
-                Timer.OVERDUE, setup.settings().discoveryInterval().multipliedBy(MOST_PATIENCE_FACTOR));
+                Timer.OVERDUE, dependencies.settings().discoveryInterval().multipliedBy(LOOKUP_OVERDUE_INTERVALS));
         getContext()
                 .pipeToSelf(
-                        setup.discovery().askOn(setup.blocking()),
-                        (answer, failure) -> answer != null ? new Answered(answer) : new Unanswered(reason(failure)));
+                        dependencies.discovery().lookupAsync(dependencies.blockingExecutor()),
+                        (result, failure) -> result != null
+                                ? new LookupSucceeded(result)
+                                : new LookupFailed(describeFailure(failure)));
         return this;
     }
 
-    private static String reason(@Nullable Throwable failure) {
+    private static String describeFailure(@Nullable Throwable failure) {
         Throwable cause = failure;
         while (cause != null && cause.getCause() != null && !(cause instanceof IOException)) {
             cause = cause.getCause();
@@ -181,27 +193,28 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         return cause == null ? "no answer" : String.valueOf(cause.getMessage());
     }
 
-    private Behavior<Command> take(Discovery.Answer answer) {
-        setup.status().contacts(search.answered(answer.contacts(), group.keySet()));
-        askLater(String.join("; ", answer.complaints()));
-        return carryOut(formation.discovered(now(), search.known(answer.contacts(), group.keySet())));
+    private Behavior<Command> onLookupSucceeded(ContactPointDiscovery.LookupResult result) {
+        dependencies.status().setContacts(search.onContactsDiscovered(result.contacts(), peers.keySet()));
+        finishLookup(String.join("; ", result.warnings()));
+        return execute(protocol.onContactsDiscovered(
+                nowNanos(), search.resolveToKnownAddresses(result.contacts(), peers.keySet())));
     }
 
     /** The question has ended, with or without an answer; what was known before stays. */
-    private Behavior<Command> askLater(String fault) {
+    private Behavior<Command> finishLookup(String problem) {
         timers.cancel(Timer.OVERDUE);
-        timers.startSingleTimer(Timer.ASK, setup.settings().discoveryInterval());
-        return complain(fault);
+        timers.startSingleTimer(Timer.ASK, dependencies.settings().discoveryInterval());
+        return reportDiscoveryProblem(problem);
     }
 
     /** Logs what is wrong once, until it changes. */
-    private Behavior<Command> complain(String fault) {
-        if (!fault.equals(setup.status().complaint())) {
-            setup.status().complaint(fault);
-            if (fault.isEmpty()) {
-                OneLineLogger.of(getContext()).info("The source of contact points answers as it should again");
+    private Behavior<Command> reportDiscoveryProblem(String problem) {
+        if (!problem.equals(dependencies.status().discoveryProblem())) {
+            dependencies.status().setDiscoveryProblem(problem);
+            if (problem.isEmpty()) {
+                OneLineLogger.of(getContext()).info("Contact point discovery has recovered");
             } else {
-                OneLineLogger.of(getContext()).warn("Contact points: {}", fault);
+                OneLineLogger.of(getContext()).warn("Problem with contact point discovery: {}", problem);
             }
         }
         return this;
@@ -209,171 +222,183 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     // ---- what others say
 
-    private Behavior<Command> receive(ControlFrame frame) {
-        setup.transport()
-                .read(frame, setup.codec()::isOurs, setup.codec()::decode)
-                .ifPresent(packet -> carryOut(formation.receive(now(), packet.from(), packet.message())));
+    private Behavior<Command> onFrame(ControlFrame frame) {
+        dependencies
+                .transport()
+                .decodeOrDrop(frame, dependencies.codec()::isFromSameCluster, dependencies.codec()::decode)
+                .ifPresent(packet -> execute(protocol.receive(nowNanos(), packet.from(), packet.message())));
         return this;
     }
 
-    private Behavior<Command> learn(Fact fact) {
-        if (fact.node().equals(setup.self())) {
+    private Behavior<Command> onPeerUpdated(MemberState update) {
+        if (update.node().equals(dependencies.self())) {
             return this;
         }
-        group.remove(fact.node());
-        if ((fact.status() == Status.ALIVE || fact.status() == Status.SUSPECT) && !fact.isLeaving()) {
-            Standing.parse(fact.metadata().bytes()).ifPresent(standing -> group.put(fact.node(), standing));
+        peers.remove(update.node());
+        if ((update.status() == Status.ALIVE || update.status() == Status.SUSPECT) && !update.isLeaving()) {
+            AdvertisedState.parse(update.metadata().bytes())
+                    .ifPresent(advertisedState -> peers.put(update.node(), advertisedState));
         }
-        return carryOut(formation.peers(now(), group));
+        return execute(protocol.onPeersChanged(nowNanos(), peers));
     }
 
-    private Behavior<Command> follow(ClusterDomainEvent event) {
+    private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         if (event instanceof ClusterShuttingDown$) {
-            return carryOut(formation.lost(now()));
+            return execute(protocol.onRemoved(nowNanos()));
         }
         if (event instanceof MemberEvent change) {
-            NodeId node = MembershipView.nodeOf(change.member().uniqueAddress());
+            NodeId node = MembershipView.toNodeId(change.member().uniqueAddress());
             if (change instanceof MemberRemoved || change instanceof MemberDowned) {
                 members.remove(node);
-                return node.equals(setup.self()) ? carryOut(formation.lost(now())) : countMembers();
+                return node.equals(dependencies.self()) ? execute(protocol.onRemoved(nowNanos())) : reportMembers();
             }
-            if (change instanceof MemberLeft && node.equals(setup.self())) {
-                formation.leaves();
+            if (change instanceof MemberLeft && node.equals(dependencies.self())) {
+                protocol.onLeaving();
             }
             members.add(node);
-            return countMembers();
+            return reportMembers();
         }
         return this;
     }
 
-    private Behavior<Command> countMembers() {
-        return carryOut(formation.membersAre(now(), members.contains(setup.self()) ? members : Set.of()));
+    private Behavior<Command> reportMembers() {
+        return execute(
+                protocol.onMembersChanged(nowNanos(), members.contains(dependencies.self()) ? members : Set.of()));
     }
 
     // ---- carrying out
 
-    private Behavior<Command> carryOut(List<Output> outputs) {
-        outputs.forEach(output -> output.handledBy(this));
-        long delayNanos = Math.max(1_000_000, formation.nextTickNanos() - now());
+    private Behavior<Command> execute(List<FormationOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+        long delayNanos = Math.max(1_000_000, protocol.nextTickNanos() - nowNanos());
         timers.startSingleTimer(Timer.TICK, Duration.ofNanos(delayNanos));
         return this;
     }
 
     @Override
-    public void send(Output.Send output) {
-        setup.transport().send(output.to(), setup.codec().encode(new Packet(setup.self(), output.message())));
+    public void send(FormationOutput.Send output) {
+        dependencies
+                .transport()
+                .send(output.to(), dependencies.codec().encode(new Packet(dependencies.self(), output.message())));
     }
 
     @Override
-    public void form(Output.Form output) {
-        OneLineLogger.of(getContext()).info("Forms the cluster [{}]", Long.toHexString(output.clusterId()));
+    public void formCluster(FormationOutput.Form output) {
+        OneLineLogger.of(getContext()).info("Forming new cluster [{}]", Long.toHexString(output.clusterId()));
         join = null;
-        setup.cluster().join(setup.cluster().selfAddress());
+        dependencies.cluster().join(dependencies.cluster().selfAddress());
     }
 
     @Override
-    public void join(Output.Join output) {
+    public void joinCluster(FormationOutput.Join output) {
         join = output;
         getContext()
                 .pipeToSelf(
-                        admissionTo(output),
-                        (admitted, failure) ->
-                                failure == null ? new Admitted(output) : new NotAdmitted(reason(failure)));
+                        requestAdmission(output),
+                        (admitted, failure) -> failure == null
+                                ? new AdmissionGranted(output)
+                                : new AdmissionDenied(describeFailure(failure)));
     }
 
     /** This calls the user's function: if it throws, this admission is refused and nothing else ends. */
-    private CompletionStage<?> admissionTo(Output.Join output) {
+    private CompletionStage<?> requestAdmission(FormationOutput.Join output) {
         try {
-            return setup.admission().apply(output.members());
-        } catch (RuntimeException thrown) {
-            return CompletableFuture.failedStage(thrown);
+            return dependencies.admission().apply(output.members());
+        } catch (RuntimeException failure) {
+            return CompletableFuture.failedStage(failure);
         }
     }
 
-    private Behavior<Command> join(Admitted admitted) {
-        if (admitted.join().equals(join)) {
-            List<Address> addresses = admitted.join().members().stream()
-                    .map(setup.transport()::addressOf)
+    private Behavior<Command> onAdmissionGranted(AdmissionGranted admissionGranted) {
+        if (admissionGranted.join().equals(join)) {
+            List<Address> addresses = admissionGranted.join().members().stream()
+                    .map(dependencies.transport()::addressOf)
                     .toList();
             OneLineLogger.of(getContext())
                     .info(
-                            "Joins the cluster [{}] through {}",
-                            Long.toHexString(admitted.join().clusterId()),
-                            admitted.join().members().stream()
+                            "Joining cluster [{}] through {}",
+                            Long.toHexString(admissionGranted.join().clusterId()),
+                            admissionGranted.join().members().stream()
                                     .map(NodeId::address)
                                     .toList());
-            setup.cluster().joinSeedNodes(addresses);
+            dependencies.cluster().joinSeedNodes(addresses);
         }
         return this;
     }
 
-    private Behavior<Command> stayOut(NotAdmitted refused) {
-        OneLineLogger.of(getContext()).warn("This node does not join: {}", refused.why());
+    private Behavior<Command> onAdmissionDenied(AdmissionDenied denied) {
+        OneLineLogger.of(getContext())
+                .warn("This node does not join the cluster because the admission check failed: {}", denied.reason());
         return this;
     }
 
     @Override
-    public void describe(Output.Describe output) {
-        setup.status().described(output.standing());
-        if (setup.records() != null && output.standing().clusterId() != 0) {
-            setup.lease().isOf(output.standing().clusterId(), setup.records(), known);
+    public void advertise(FormationOutput.Advertise output) {
+        dependencies.status().onStateAdvertised(output.advertisedState());
+        if (dependencies.recordClient() != null && output.advertisedState().clusterId() != 0) {
+            dependencies
+                    .downing()
+                    .attachRecordStore(output.advertisedState().clusterId(), dependencies.recordClient(), lastRecord);
         }
-        setup.swim().describe(output.standing().toBytes());
+        dependencies.swim().setMetadata(output.advertisedState().toBytes());
     }
 
     @Override
-    public void dissolve(Output.Dissolve output) {
-        OneLineLogger.of(getContext()).warn("This node {}", output.why());
-        setup.status().dissolved(output.why());
-        setup.cluster().down(setup.cluster().selfAddress());
+    public void dissolve(FormationOutput.Dissolve output) {
+        OneLineLogger.of(getContext()).warn("This node {}", output.reason());
+        dependencies.status().markDissolved(output.reason());
+        dependencies.cluster().down(dependencies.cluster().selfAddress());
     }
 
     @Override
-    public void waiting(Output.Waiting output) {
-        setup.status().waiting(output.why());
-        if (output.why().isEmpty()) {
+    public void reportStatus(FormationOutput.ReportStatus output) {
+        dependencies.status().setStatusText(output.text());
+        if (output.text().isEmpty()) {
             timers.cancel(Timer.TELL);
         } else {
-            timers.startSingleTimer(Timer.TELL, WORTH_TELLING);
+            timers.startSingleTimer(Timer.TELL, STATUS_LOG_DELAY);
         }
     }
 
     /** A start goes through many waits that nobody notices; what is logged has lasted. */
-    private Behavior<Command> tellWait() {
-        OneLineLogger.of(getContext()).info("This node {}", setup.status().waiting());
+    private Behavior<Command> logStatus() {
+        OneLineLogger.of(getContext())
+                .info("This node {}", dependencies.status().statusText());
         return this;
     }
 
     // ---- the record in the store
 
     @Override
-    public void readRecord(Output.ReadRecord output) {
-        ask(Records::read);
+    public void readRecord(FormationOutput.ReadRecord output) {
+        sendRecordRequest(ClusterRecordClient::read);
     }
 
     @Override
-    public void writeRecord(Output.WriteRecord output) {
-        ask(records -> records.replace(output.next()));
+    public void writeRecord(FormationOutput.WriteRecord output) {
+        sendRecordRequest(recordClient -> recordClient.replace(output.next()));
     }
 
-    private void ask(Function<Records, CompletionStage<ClusterRecord>> question) {
-        Records records = setup.records();
-        if (records == null) {
-            throw new AssertionError("no store keeps a record");
+    private void sendRecordRequest(Function<ClusterRecordClient, CompletionStage<ClusterRecord>> request) {
+        ClusterRecordClient recordClient = dependencies.recordClient();
+        if (recordClient == null) {
+            throw new AssertionError("The cluster record was requested, but no store keeps one");
         }
         getContext()
                 .pipeToSelf(
-                        question.apply(records).thenCompose(records::look),
-                        (seen, failure) -> seen != null ? new Recorded(seen) : new Unrecorded(reason(failure)));
+                        request.apply(recordClient).thenCompose(recordClient::probeLocalMembers),
+                        (snapshot, failure) -> snapshot != null
+                                ? new RecordReceived(snapshot)
+                                : new RecordRequestFailed(describeFailure(failure)));
     }
 
-    private Behavior<Command> take(Records.Seen seen) {
-        known = seen.record();
-        search.recorded(known.voters(), group.keySet());
-        return carryOut(formation.recordIs(now(), seen.record(), seen.closed()));
+    private Behavior<Command> onRecordReceived(ClusterRecordClient.ProbedRecord snapshot) {
+        lastRecord = snapshot.record();
+        search.addRecordedVoters(lastRecord.voters(), peers.keySet());
+        return execute(protocol.onRecordReceived(nowNanos(), snapshot.record(), snapshot.exitedLocally()));
     }
 
-    private static long now() {
+    private static long nowNanos() {
         return System.nanoTime();
     }
 }

@@ -30,7 +30,7 @@ public record FormationSettings(
 
     /** Checks each value and that an attempt is short. */
     public FormationSettings {
-        requireInitialNodes(initialNodes);
+        requireValidInitialNodes(initialNodes);
         requirePositive("attemptTimeout", attemptTimeout);
         requirePositive("discoveryInterval", discoveryInterval);
         if (stableFor.isNegative()) {
@@ -44,17 +44,17 @@ public record FormationSettings(
 
     /** For nodes on one machine. */
     public static FormationSettings local(ContactSource source, int initialNodes) {
-        return of(source, initialNodes, Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofSeconds(1));
+        return withTimings(source, initialNodes, Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofSeconds(1));
     }
 
     /** For nodes on one local network. */
     public static FormationSettings lan(ContactSource source, int initialNodes) {
-        return of(source, initialNodes, Duration.ofSeconds(3), Duration.ofSeconds(8), Duration.ofSeconds(2));
+        return withTimings(source, initialNodes, Duration.ofSeconds(3), Duration.ofSeconds(8), Duration.ofSeconds(2));
     }
 
     /** For nodes far apart. */
     public static FormationSettings wan(ContactSource source, int initialNodes) {
-        return of(source, initialNodes, Duration.ofSeconds(5), Duration.ofSeconds(20), Duration.ofSeconds(5));
+        return withTimings(source, initialNodes, Duration.ofSeconds(5), Duration.ofSeconds(20), Duration.ofSeconds(5));
     }
 
     /** The same with another interval between questions to the source. */
@@ -62,9 +62,14 @@ public record FormationSettings(
         return new FormationSettings(source, initialNodes, stableFor, confirmWithin, attemptTimeout, interval);
     }
 
-    private static FormationSettings of(
-            ContactSource source, int initialNodes, Duration stableFor, Duration confirmWithin, Duration attempt) {
-        return new FormationSettings(source, initialNodes, stableFor, confirmWithin, attempt, attempt);
+    private static FormationSettings withTimings(
+            ContactSource source,
+            int initialNodes,
+            Duration stableFor,
+            Duration confirmWithin,
+            Duration timeoutAndInterval) {
+        return new FormationSettings(
+                source, initialNodes, stableFor, confirmWithin, timeoutAndInterval, timeoutAndInterval);
     }
 
     /**
@@ -82,16 +87,16 @@ public record FormationSettings(
     }
 
     /** How long a vote lasts, from when the candidate's question arrived. */
-    Duration voteFor() {
+    Duration voteDuration() {
         return confirmWithin.multipliedBy(2);
     }
 
     /** How long a run counts as young: longer than an unconfirmed cluster can last that an earlier run voted for. */
-    Duration youngFor() {
+    Duration youngPeriod() {
         return confirmWithin.multipliedBy(3).dividedBy(2);
     }
 
-    static void requireInitialNodes(int initialNodes) {
+    static void requireValidInitialNodes(int initialNodes) {
         if (initialNodes < 1 || initialNodes > MOST_INITIAL_NODES) {
             throw new IllegalArgumentException("initialNodes must be between 1 and 1000, was " + initialNodes);
         }

@@ -10,39 +10,39 @@ import java.util.concurrent.Executor;
 /** How formation goes: written by {@link FormationActor} alone, read by anyone. Thread safe. */
 public final class FormationStatus {
     /** Runs what others attach to the futures here, which may take its time. */
-    private final Executor telling;
+    private final Executor callbackExecutor;
 
     private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
     private final CompletableFuture<String> dissolved = new CompletableFuture<>();
     private volatile SortedSet<ContactPoint> contacts = Collections.emptySortedSet();
-    private volatile String waiting = "";
-    private volatile String complaint = "";
+    private volatile String statusText = "";
+    private volatile String discoveryProblem = "";
 
     /** Nothing is known yet. */
-    FormationStatus(Executor telling) {
-        this.telling = telling;
+    FormationStatus(Executor callbackExecutor) {
+        this.callbackExecutor = callbackExecutor;
     }
 
-    void contacts(SortedSet<ContactPoint> answer) {
-        contacts = answer;
+    void setContacts(SortedSet<ContactPoint> newContacts) {
+        contacts = newContacts;
     }
 
-    void waiting(String why) {
-        waiting = why;
+    void setStatusText(String text) {
+        statusText = text;
     }
 
-    void complaint(String fault) {
-        complaint = fault;
+    void setDiscoveryProblem(String problem) {
+        discoveryProblem = problem;
     }
 
-    void described(Standing standing) {
-        if (standing.isMember()) {
+    void onStateAdvertised(AdvertisedState advertisedState) {
+        if (advertisedState.isMember()) {
             confirmed.complete(null);
         }
     }
 
-    void dissolved(String why) {
-        dissolved.complete(why);
+    void markDissolved(String reason) {
+        dissolved.complete(reason);
     }
 
     /** The newest answer of the source. */
@@ -52,21 +52,21 @@ public final class FormationStatus {
 
     /** Completes when this node is a member of a cluster that is not taken back. */
     public CompletionStage<Void> confirmed() {
-        return confirmed.thenRunAsync(() -> {}, telling);
+        return confirmed.thenRunAsync(() -> {}, callbackExecutor);
     }
 
     /** What this node waits for; empty when nothing. */
-    public String waiting() {
-        return waiting;
+    public String statusText() {
+        return statusText;
     }
 
     /** What is wrong with the source of contact points; empty when nothing. */
-    public String complaint() {
-        return complaint;
+    public String discoveryProblem() {
+        return discoveryProblem;
     }
 
     /** Completes with the reason when this node gives its cluster up. */
     public CompletionStage<String> dissolved() {
-        return dissolved.thenApplyAsync(why -> why, telling);
+        return dissolved.thenApplyAsync(reason -> reason, callbackExecutor);
     }
 }

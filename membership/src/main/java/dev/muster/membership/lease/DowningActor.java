@@ -4,7 +4,7 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Voter;
-import dev.muster.membership.lease.Deaths.Port;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
@@ -33,43 +33,44 @@ import org.apache.pekko.coordination.lease.javadsl.Lease;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 import org.jspecify.annotations.Nullable;
 
-/** Drives {@link Downing}: tells it what Pekko and SWIM see, and carries its outputs out. Decides nothing. */
-final class DowningActor extends AbstractBehavior<DowningActor.Command> implements Output.Handler {
+/** Drives {@link DowningStateMachine}: tells it what Pekko and SWIM see, and carries its outputs out. Decides nothing. */
+final class DowningActor extends AbstractBehavior<DowningActor.Command> implements DowningOutput.Handler {
     /** How often the machine is asked in the time of a lease: it renews six times. */
-    private static final int TICKS = 30;
+    private static final int TICKS_PER_LEASE = 30;
 
-    private static final Duration NEXT_LOOK = Duration.ofMinutes(1);
+    private static final Duration MISSING_TABLE_RETRY_DELAY = Duration.ofMinutes(1);
 
     /** What the actor is told. */
     sealed interface Command extends DeadLetterSuppression {}
 
     /** A frame that arrived, not yet looked at. */
-    record Received(ControlFrame frame) implements Command {}
+    record FrameReceived(ControlFrame frame) implements Command {}
 
     /** An event of Pekko's cluster. */
-    record Followed(ClusterDomainEvent event) implements Command {}
+    record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
     /** SWIM has found something out. */
-    record Learned(dev.muster.membership.swim.Output output) implements Command {}
+    record SwimOutputReceived(dev.muster.membership.swim.SwimOutput output) implements Command {}
 
     /** Whoever started the process of {@code node} says that it has ended. */
-    record Ended(NodeId node) implements Command {}
+    record ProcessExited(NodeId node) implements Command {}
 
     /** This node is of that cluster, and a store keeps a record of it. */
-    record Kept(long clusterId, Records records, ClusterRecord known) implements Command {}
+    record RecordStoreAttached(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord)
+            implements Command {}
 
-    private record Recorded(ClusterRecord present) implements Command {}
+    private record StoreReplied(ClusterRecord storedRecord) implements Command {}
 
-    record Tried(NodeId node, Port port) implements Command {}
+    record PortProbed(NodeId node, PortStatus portStatus) implements Command {}
 
-    record Parted(NodeId node) implements Command {}
+    record ConnectionClosed(NodeId node) implements Command {}
 
-    private record Quarantined(NodeId by) implements Command {}
+    private record Quarantined(NodeId quarantiningMember) implements Command {}
 
-    private enum Answer implements Command {
-        UNRECORDED,
-        ACQUIRED,
-        DENIED
+    private enum AsyncResult implements Command {
+        STORE_FAILED,
+        EXTERNAL_LEASE_ACQUIRED,
+        EXTERNAL_LEASE_DENIED
     }
 
     private enum Timer implements Command {
@@ -81,9 +82,9 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     /**
      * What the actor works with.
      *
-     * @param blocking where ports are tried
-     * @param external the lease outside of the cluster; null where the strategy needs none
-     * @param decisions told of each decision, before it is carried out; must not block
+     * @param probeExecutor where ports are tried
+     * @param externalLease the lease outside of the cluster; null where the strategy needs none
+     * @param decisionListener told of each decision, before it is carried out; must not block
      * @param isDirect whether nothing stands between the nodes that could refuse a connection in the place of a node
      * @param isDryRun whether somebody else decides, so that nothing is done to anybody
      */
@@ -94,38 +95,38 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             ControlTransport transport,
             Cluster cluster,
             SwimExtension swim,
-            Executor blocking,
-            @Nullable Lease external,
+            Executor probeExecutor,
+            @Nullable Lease externalLease,
             DowningExtension extension,
-            Consumer<Decision> decisions,
+            Consumer<Decision> decisionListener,
             boolean isDirect,
             boolean isDryRun) {}
 
     private final Setup setup;
     private final TimerScheduler<Command> timers;
-    private final Sight sight;
-    private final ProcessWatch processes;
-    private final SuspendDetector suspensions = new SuspendDetector(now(), System.currentTimeMillis());
-    private Downing downing;
-    private @Nullable Kept kept;
-    private ClusterRecord newest = ClusterRecord.NONE;
+    private final ClusterViewBuilder viewBuilder;
+    private final MemberExitWatcher exitWatcher;
+    private final SuspendDetector suspendDetector = new SuspendDetector(nowNanos(), System.currentTimeMillis());
+    private DowningStateMachine downing;
+    private @Nullable RecordStoreAttached recordStore;
+    private ClusterRecord lastStoredRecord = ClusterRecord.NONE;
     private boolean isShuttingDown;
 
     private DowningActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
         super(context);
         context.setLoggerName(DowningActor.class);
         this.setup = setup;
-        this.downing = new Downing(setup.self(), setup.settings(), now());
+        this.downing = new DowningStateMachine(setup.self(), setup.settings(), nowNanos());
         this.timers = timers;
-        this.processes = new ProcessWatch(context, setup.blocking());
-        this.sight = new Sight(setup.cluster().selfDataCenter());
-        timers.startTimerWithFixedDelay(Timer.TICK, setup.settings().lease().dividedBy(TICKS));
-        ActorRef estranged = Adapter.toClassic(context.messageAdapter(
+        this.exitWatcher = new MemberExitWatcher(context, setup.probeExecutor());
+        this.viewBuilder = new ClusterViewBuilder(setup.cluster().selfDataCenter());
+        timers.startTimerWithFixedDelay(Timer.TICK, setup.settings().lease().dividedBy(TICKS_PER_LEASE));
+        ActorRef quarantineAdapter = Adapter.toClassic(context.messageAdapter(
                 ThisActorSystemQuarantinedEvent.class,
-                event -> new Quarantined(MembershipView.nodeOf(event.remoteAddress()))));
+                event -> new Quarantined(MembershipView.toNodeId(event.remoteAddress()))));
         Adapter.toClassic(context.getSystem())
                 .eventStream()
-                .subscribe(estranged, ThisActorSystemQuarantinedEvent.class);
+                .subscribe(quarantineAdapter, ThisActorSystemQuarantinedEvent.class);
     }
 
     /** An actor that runs {@code setup}; it is to be told the cluster's events and SWIM's outputs. */
@@ -136,130 +137,144 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Received.class, received -> receive(received.frame()))
-                .onMessage(Followed.class, followed -> follow(followed.event()))
-                .onMessage(Learned.class, learned -> learn(learned.output()))
-                .onMessage(Ended.class, ended -> carryOut(downing.ended(now(), ended.node())))
-                .onMessage(Tried.class, tried -> carryOut(downing.tried(now(), tried.node(), tried.port())))
-                .onMessage(Quarantined.class, quarantined -> carryOut(downing.quarantined(now(), quarantined.by())))
-                .onMessage(Parted.class, parted -> carryOut(downing.parted(now(), parted.node())))
-                .onMessage(Kept.class, this::keep)
-                .onMessage(Recorded.class, recorded -> take(recorded.present()))
-                .onMessageEquals(Answer.UNRECORDED, () -> carryOut(downing.unrecorded(now())))
-                .onMessageEquals(Timer.TICK, this::tick)
-                .onMessageEquals(Timer.ASK_STORE, this::askStore)
-                .onMessageEquals(Timer.ACQUIRE, this::acquire)
-                .onMessageEquals(Answer.ACQUIRED, () -> carryOut(downing.acquired(now())))
-                .onMessageEquals(Answer.DENIED, () -> carryOut(downing.denied(now())))
-                .onSignal(PostStop.class, stopped -> end())
+                .onMessage(FrameReceived.class, received -> onFrame(received.frame()))
+                .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
+                .onMessage(SwimOutputReceived.class, received -> onSwimOutput(received.output()))
+                .onMessage(
+                        ProcessExited.class,
+                        exited -> perform(downing.onProcessExitReported(nowNanos(), exited.node())))
+                .onMessage(
+                        PortProbed.class,
+                        probed -> perform(downing.onPortProbed(nowNanos(), probed.node(), probed.portStatus())))
+                .onMessage(
+                        Quarantined.class,
+                        quarantined -> perform(downing.onQuarantined(nowNanos(), quarantined.quarantiningMember())))
+                .onMessage(
+                        ConnectionClosed.class,
+                        closed -> perform(downing.onConnectionClosed(nowNanos(), closed.node())))
+                .onMessage(RecordStoreAttached.class, this::onRecordStoreAttached)
+                .onMessage(StoreReplied.class, reply -> onStoreReply(reply.storedRecord()))
+                .onMessageEquals(AsyncResult.STORE_FAILED, () -> perform(downing.onStoreFailure(nowNanos())))
+                .onMessageEquals(Timer.TICK, this::onTick)
+                .onMessageEquals(Timer.ASK_STORE, this::readRecord)
+                .onMessageEquals(Timer.ACQUIRE, this::acquireExternalLease)
+                .onMessageEquals(
+                        AsyncResult.EXTERNAL_LEASE_ACQUIRED, () -> perform(downing.onExternalLeaseAcquired(nowNanos())))
+                .onMessageEquals(
+                        AsyncResult.EXTERNAL_LEASE_DENIED, () -> perform(downing.onExternalLeaseDenied(nowNanos())))
+                .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
 
-    private Behavior<Command> tick() {
-        if (setup.isDryRun() && downing.isOverruled()) {
-            downing = downing.anew(now());
-            return carryOut(downing.look(now(), sight.picture()));
+    private Behavior<Command> onTick() {
+        if (setup.isDryRun() && downing.hasObsoleteDecision()) {
+            downing = downing.createReplacement(nowNanos());
+            return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
         }
-        if (suspensions.wasSuspended(now(), System.currentTimeMillis(), now())) {
+        if (suspendDetector.wasSuspended(nowNanos(), System.currentTimeMillis(), nowNanos())) {
             OneLineLogger.of(getContext())
-                    .warn("This machine was suspended, or its clock was set forward: any lease has ended");
-            return carryOut(downing.suspended(now()));
+                    .warn("Dropped this node's lease because the machine was suspended or its wall clock "
+                            + "jumped forward; requesting a new lease");
+            return perform(downing.onMachineSuspended(nowNanos()));
         }
-        return carryOut(downing.tick(now()));
+        return perform(downing.tick(nowNanos()));
     }
 
-    private Behavior<Command> receive(ControlFrame frame) {
+    private Behavior<Command> onFrame(ControlFrame frame) {
         setup.transport()
-                .read(frame, setup.codec()::isOurs, setup.codec()::decode)
-                .ifPresent(packet -> carryOut(downing.receive(now(), packet.from(), packet.message())));
+                .decodeOrDrop(frame, setup.codec()::isFromThisCluster, setup.codec()::decode)
+                .ifPresent(packet -> perform(downing.receive(nowNanos(), packet.from(), packet.message())));
         return this;
     }
 
     /** When this node shuts down, Pekko reports every member as removed; that is not so. */
-    private Behavior<Command> follow(ClusterDomainEvent event) {
+    private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         isShuttingDown = isShuttingDown || event instanceof ClusterShuttingDown$;
         if (isShuttingDown) {
             return this;
         }
-        sight.follow(event);
-        carryOut(downing.look(now(), sight.picture()));
-        processes.meet(
-                sight.picture().census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
-        processes.hold(downing.companions());
+        viewBuilder.apply(event);
+        perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
+        exitWatcher.onMembersChanged(
+                viewBuilder.build().census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
+        exitWatcher.updateLivenessConnections(downing.livenessConnectionTargets());
         return this;
     }
 
-    private Behavior<Command> learn(dev.muster.membership.swim.Output output) {
-        sight.follow(output);
-        return carryOut(downing.look(now(), sight.picture()));
+    private Behavior<Command> onSwimOutput(dev.muster.membership.swim.SwimOutput output) {
+        viewBuilder.apply(output);
+        return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
     }
 
     /** Nobody renews the lease any more, nor ends a node without one: unless its cluster has ended, the node must not stay. */
-    private Behavior<Command> end() {
-        setup.extension().lasts(now());
+    private Behavior<Command> onPostStop() {
+        setup.extension().setLeaseExpiry(nowNanos());
         if (!setup.cluster().isTerminated()) {
             SwimExtension.stopNode(setup.cluster());
         }
         return this;
     }
 
-    private Behavior<Command> carryOut(List<Output> outputs) {
-        outputs.forEach(output -> output.handledBy(this));
+    private Behavior<Command> perform(List<DowningOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
         return this;
     }
 
     @Override
-    public void send(Output.Send output) {
+    public void onSend(DowningOutput.Send output) {
         DowningCodec.Packet packet = new DowningCodec.Packet(setup.self(), output.message());
         setup.transport().send(output.to(), setup.codec().encode(packet));
     }
 
     @Override
-    public void tryPort(Output.Try output) {
+    public void onProbePort(DowningOutput.ProbePort output) {
         NodeId node = output.node();
-        boolean isDirect = setup.isDirect() && !sight.isBehindProxy(node);
-        processes.tryPort(node, isDirect);
+        boolean isDirect = setup.isDirect() && !viewBuilder.isBehindProxy(node);
+        exitWatcher.startProbe(node, isDirect);
     }
 
     @Override
-    public void lease(Output.Lease output) {
-        setup.extension().lasts(output.untilNanos());
+    public void onLeaseExpiryChanged(DowningOutput.LeaseExpiryChanged output) {
+        setup.extension().setLeaseExpiry(output.expiryNanos());
     }
 
     @Override
-    public void entitled(Output.Entitled output) {
-        OneLineLogger.of(getContext()).info("This node has a lease");
+    public void onLeaseAcquired(DowningOutput.LeaseAcquired output) {
+        OneLineLogger.of(getContext()).info("This node acquired a lease and can serve requests");
     }
 
     @Override
-    public void lapsed(Output.Lapsed output) {
+    public void onLeaseLost(DowningOutput.LeaseLost output) {
         OneLineLogger.of(getContext())
-                .warn("This node has no lease any more; no grant came in time from {}", output.missing());
+                .warn(
+                        "This node lost its lease and has stopped serving because the members {} did not "
+                                + "grant a renewal in time. Check those members, the network, and whether this node was paused.",
+                        output.missingGrantors());
     }
 
     @Override
-    public void unfenced(Output.Unfenced output) {
+    public void onRemovedUnfenced(DowningOutput.RemovedUnfenced output) {
         if (setup.isDryRun()) {
             return;
         }
         OneLineLogger.of(getContext())
                 .warn(
-                        "[{}] was removed though it may still act; nobody takes its place for [{}] ms",
+                        "[{}] was removed while it may still hold a lease; delaying its replacement " + "by [{}] ms",
                         output.node(),
-                        Duration.ofNanos(output.untilNanos() - now()).toMillis());
-        setup.extension().othersLast(output.untilNanos());
+                        Duration.ofNanos(output.expiryNanos() - nowNanos()).toMillis());
+        setup.extension().extendRemovedLeaseExpiry(output.expiryNanos());
     }
 
     @Override
-    public void cleared(Output.Cleared output) {
+    public void onFenced(DowningOutput.Fenced output) {
         if (!setup.isDryRun()) {
-            setup.swim().cleared(output.node());
+            setup.swim().markDowned(output.node());
         }
     }
 
     @Override
-    public void down(Output.Down output) {
-        setup.decisions().accept(output.decision());
+    public void onDown(DowningOutput.Down output) {
+        setup.decisionListener().accept(output.decision());
         if (!setup.isDryRun()) {
             output.decision()
                     .victims()
@@ -268,95 +283,101 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     @Override
-    public void acquire(Output.Acquire output) {
+    public void onAcquireExternalLease(DowningOutput.AcquireExternalLease output) {
         timers.startSingleTimer(Timer.ACQUIRE, output.delay());
     }
 
-    private Behavior<Command> acquire() {
-        getContext().pipeToSelf(external().acquire(), (isHeld, failure) -> {
+    private Behavior<Command> acquireExternalLease() {
+        getContext().pipeToSelf(requireExternalLease().acquire(), (isHeld, failure) -> {
             boolean isAcquired = failure == null && Boolean.TRUE.equals(isHeld);
-            return isAcquired ? Answer.ACQUIRED : Answer.DENIED;
+            return isAcquired ? AsyncResult.EXTERNAL_LEASE_ACQUIRED : AsyncResult.EXTERNAL_LEASE_DENIED;
         });
         return this;
     }
 
     @Override
-    public void release(Output.Release output) {
-        CompletionStage<Boolean> released = external().release();
+    public void onReleaseExternalLease(DowningOutput.ReleaseExternalLease output) {
+        CompletionStage<Boolean> released = requireExternalLease().release();
         released.whenComplete((isReleased, failure) -> {
             if (failure != null || !Boolean.TRUE.equals(isReleased)) {
-                OneLineLogger.of(DowningActor.class).warn("The lease outside of the cluster was not released", failure);
+                OneLineLogger.of(DowningActor.class)
+                        .warn("Failed to release the external lease of muster.downing.lease-majority", failure);
             }
         });
     }
 
-    private Lease external() {
-        Lease lease = setup.external();
+    private Lease requireExternalLease() {
+        Lease lease = setup.externalLease();
         if (lease == null) {
-            throw new AssertionError("strategy " + setup.settings().strategy() + " has no lease");
+            throw new AssertionError("no external lease is configured for strategy "
+                    + setup.settings().strategy());
         }
         return lease;
     }
 
     // ---- the record in the store
 
-    private Behavior<Command> keep(Kept next) {
-        boolean isNews = kept == null;
-        kept = next;
-        if (isNews && next.known().clusterId() == next.clusterId()) {
-            return take(next.known()); // who forms a cluster is recorded from its first moment on
-        } else if (isNews) {
-            ask(next.records().read());
+    private Behavior<Command> onRecordStoreAttached(RecordStoreAttached next) {
+        boolean isFirstAttachment = recordStore == null;
+        recordStore = next;
+        if (isFirstAttachment && next.knownRecord().clusterId() == next.clusterId()) {
+            return onStoreReply(next.knownRecord()); // who forms a cluster is recorded from its first moment on
+        } else if (isFirstAttachment) {
+            pipeStoreReply(next.recordClient().read());
         }
         return this;
     }
 
-    private void ask(CompletionStage<ClusterRecord> question) {
+    private void pipeStoreReply(CompletionStage<ClusterRecord> request) {
         getContext()
                 .pipeToSelf(
-                        question, (present, failure) -> present != null ? new Recorded(present) : Answer.UNRECORDED);
+                        request,
+                        (storedRecord, failure) ->
+                                storedRecord != null ? new StoreReplied(storedRecord) : AsyncResult.STORE_FAILED);
     }
 
-    private Behavior<Command> take(ClusterRecord present) {
-        if (present.equals(ClusterRecord.UNKEPT)) { // until somebody makes the table
-            timers.startSingleTimer(Timer.ASK_STORE, NEXT_LOOK);
+    private Behavior<Command> onStoreReply(ClusterRecord storedRecord) {
+        if (storedRecord.equals(ClusterRecord.UNKEPT)) { // until somebody makes the table
+            timers.startSingleTimer(Timer.ASK_STORE, MISSING_TABLE_RETRY_DELAY);
             return this;
         }
-        if (present.revision() < newest.revision()) {
+        if (storedRecord.revision() < lastStoredRecord.revision()) {
             OneLineLogger.of(getContext())
-                    .warn(
-                            "The store has an older record of this cluster than before, as after it was restored: restart all nodes, or nobody"
-                                    + " who joins can act");
+                    .warn("The store returned an older cluster record than before, probably "
+                            + "because it was restored from a backup. Restart all nodes; until then, "
+                            + "joining nodes cannot obtain a lease.");
         }
-        newest = present;
-        return carryOut(downing.recorded(now(), present));
+        lastStoredRecord = storedRecord;
+        return perform(downing.onStoreReply(nowNanos(), storedRecord));
     }
 
-    private Behavior<Command> askStore() {
-        ask(present().records().read());
+    private Behavior<Command> readRecord() {
+        pipeStoreReply(requireRecordStore().recordClient().read());
         return this;
     }
 
     @Override
-    public void consult(Output.Consult output) {
-        askStore();
+    public void onReadRecord(DowningOutput.ReadRecord output) {
+        readRecord();
     }
 
     @Override
-    public void write(Output.Write output) {
+    public void onWriteRecord(DowningOutput.WriteRecord output) {
         ClusterRecord next = output.next();
-        long clusterId = next.clusterId() == 0 ? present().clusterId() : next.clusterId();
-        ask(present().records().replace(new ClusterRecord(next.revision(), clusterId, next.voters(), next.out())));
+        long clusterId = next.clusterId() == 0 ? requireRecordStore().clusterId() : next.clusterId();
+        pipeStoreReply(requireRecordStore()
+                .recordClient()
+                .replace(new ClusterRecord(next.revision(), clusterId, next.voters(), next.out())));
     }
 
-    private Kept present() {
-        if (kept == null) {
-            throw new AssertionError("no store keeps a record");
+    private RecordStoreAttached requireRecordStore() {
+        if (recordStore == null) {
+            throw new AssertionError("no store is attached for the cluster record");
         }
-        return kept;
+        return recordStore;
     }
 
-    private static long now() {
+    private static long nowNanos() {
         return System.nanoTime();
     }
 }

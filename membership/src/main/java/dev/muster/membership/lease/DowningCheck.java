@@ -1,7 +1,7 @@
 package dev.muster.membership.lease;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.downing.CommonSettings;
+import dev.muster.membership.downing.SharedDowningKeys;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.cluster.ConfigValidation;
@@ -15,10 +15,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * nothing is compared, so that nodes with and without it can be in one cluster. Pekko runs it on both sides of a join.
  */
 public final class DowningCheck extends JoinConfigCompatChecker {
-    private static final String PROVIDER = "pekko.cluster.downing-provider-class";
+    private static final String PROVIDER_KEY = "pekko.cluster.downing-provider-class";
 
-    private static final List<String> KEYS =
-            Stream.concat(Stream.of(PROVIDER), CommonSettings.KEYS.stream()).toList();
+    private static final List<String> KEYS = Stream.concat(Stream.of(PROVIDER_KEY), SharedDowningKeys.KEYS.stream())
+            .toList();
 
     /** Made by Pekko. */
     public DowningCheck() {}
@@ -30,11 +30,12 @@ public final class DowningCheck extends JoinConfigCompatChecker {
 
     @Override
     public ConfigValidation check(Config toCheck, Config actual) {
-        if (!MusterDowning.isNamedBy(actual)) {
+        if (!MusterDowning.isConfiguredProvider(actual)) {
             return Valid.getInstance();
         }
-        boolean isMuster = toCheck.hasPath(PROVIDER) && MusterDowning.isNamedBy(toCheck);
-        Config sameName = isMuster ? toCheck.withValue(PROVIDER, actual.getValue(PROVIDER)) : toCheck;
-        return JoinConfigCompatChecker.fullMatch(requiredKeys(), sameName, actual);
+        boolean usesMusterDowning = toCheck.hasPath(PROVIDER_KEY) && MusterDowning.isConfiguredProvider(toCheck);
+        Config normalized =
+                usesMusterDowning ? toCheck.withValue(PROVIDER_KEY, actual.getValue(PROVIDER_KEY)) : toCheck;
+        return JoinConfigCompatChecker.fullMatch(requiredKeys(), normalized, actual);
     }
 }

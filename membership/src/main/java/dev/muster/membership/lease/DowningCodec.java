@@ -2,8 +2,8 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.Message.Claim;
-import dev.muster.membership.lease.Message.RemainingLease;
+import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.wire.ClusterFrames;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
@@ -13,19 +13,19 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * {@link Message}s with their senders as bytes: version, cluster name, sender, kind, number, then the fields of the kind. Bytes behind them
+ * {@link LeaseMessage}s with their senders as bytes: version, cluster name, sender, kind, number, then the fields of the kind. Bytes behind them
  * are fields of a later version and skipped.
  */
 @Pure
 public final class DowningCodec {
     private static final int VERSION = 1;
-    private static final int LEAST_ENTRY_BYTES = 12;
+    private static final int MIN_ENTRY_BYTES = 12;
     private static final int RENEW = 1;
     private static final int VOTE = 2;
-    private static final int RECORDED = 3;
+    private static final int RECORD_UPDATE = 3;
     /** In the order of their codes. */
-    private static final List<Claim.Kind> KINDS =
-            List.of(Claim.Kind.ACCUSED, Claim.Kind.DEAD, Claim.Kind.VOUCHED, Claim.Kind.CLEARED);
+    private static final List<Claim.Kind> CLAIM_KINDS =
+            List.of(Claim.Kind.UNREACHABLE, Claim.Kind.DEAD, Claim.Kind.EXIT_REPORTED, Claim.Kind.FENCED);
 
     private final ClusterFrames frames;
 
@@ -44,28 +44,35 @@ public final class DowningCodec {
      * @param from the sender
      * @param message what it says
      */
-    public record Packet(NodeId from, Message message) {}
+    public record Packet(NodeId from, LeaseMessage message) {}
 
     /** The frame of {@code packet}. */
     public byte[] encode(Packet packet) {
-        FrameWriter frame = frames.begin(VERSION).node(packet.from());
-        if (packet.message() instanceof Message.Renew renewal) {
-            frame.varint(RENEW).varint(renewal.number()).varint(renewal.claims().size());
-            renewal.claims().forEach(claim -> frame.node(claim.node()).varint(KINDS.indexOf(claim.kind()) + 1L));
-            frame.varint(renewal.record());
-        } else if (packet.message() instanceof Message.Vote vote) {
-            frame.varint(VOTE).varint(vote.number()).varint(vote.grant() == Message.Grant.GRANTED ? 1 : 0);
-            frame.varint(vote.remainingLeases().size());
+        FrameWriter frame = frames.newWriter(VERSION).writeNode(packet.from());
+        if (packet.message() instanceof LeaseMessage.Renew renewal) {
+            frame.writeVarint(RENEW)
+                    .writeVarint(renewal.number())
+                    .writeVarint(renewal.claims().size());
+            renewal.claims()
+                    .forEach(
+                            claim -> frame.writeNode(claim.node()).writeVarint(CLAIM_KINDS.indexOf(claim.kind()) + 1L));
+            frame.writeVarint(renewal.recordRevision());
+        } else if (packet.message() instanceof LeaseMessage.Vote vote) {
+            frame.writeVarint(VOTE)
+                    .writeVarint(vote.number())
+                    .writeVarint(vote.grant() == LeaseMessage.Grant.GRANTED ? 1 : 0);
+            frame.writeVarint(vote.remainingLeases().size());
             vote.remainingLeases()
-                    .forEach(remainingLease -> frame.node(remainingLease.node()).varint(remainingLease.leftNanos()));
-            frame.varint(vote.record());
-        } else if (packet.message() instanceof Message.Recorded recorded) {
-            ClusterRecord record = recorded.record();
-            frame.varint(RECORDED).varint(record.revision()).fixed64(record.clusterId());
-            frame.varint(record.voters().size());
-            record.voters().forEach(frame::node);
-            frame.varint(record.out().size());
-            record.out().forEach(frame::node);
+                    .forEach(remainingLease ->
+                            frame.writeNode(remainingLease.node()).writeVarint(remainingLease.remainingNanos()));
+            frame.writeVarint(vote.recordRevision());
+        } else if (packet.message() instanceof LeaseMessage.RecordUpdate update) {
+            ClusterRecord record = update.record();
+            frame.writeVarint(RECORD_UPDATE).writeVarint(record.revision()).writeFixed64(record.clusterId());
+            frame.writeVarint(record.voters().size());
+            record.voters().forEach(frame::writeNode);
+            frame.writeVarint(record.out().size());
+            record.out().forEach(frame::writeNode);
         } else {
             throw new AssertionError("unhandled " + packet);
         }
@@ -73,8 +80,8 @@ public final class DowningCodec {
     }
 
     /** Whether {@code bytes} begin as those of a node of this cluster; says nothing about the rest. */
-    public boolean isOurs(byte[] bytes) {
-        return frames.isOurs(bytes);
+    public boolean isFromThisCluster(byte[] bytes) {
+        return frames.isFromSameCluster(bytes);
     }
 
     /**
@@ -83,45 +90,48 @@ public final class DowningCodec {
      * @throws MalformedFrameException if they are none, of another cluster, or of a kind that this version does not know
      */
     public Packet decode(byte[] bytes) {
-        FrameReader frame = frames.open(bytes);
-        NodeId from = frame.node();
-        long kind = frame.varintAtMost(RECORDED);
-        long number = frame.varintAtMost(Long.MAX_VALUE);
+        FrameReader frame = frames.newReader(bytes);
+        NodeId from = frame.readNode();
+        long kind = frame.readVarintAtMost(RECORD_UPDATE);
+        long number = frame.readVarintAtMost(Long.MAX_VALUE);
         if (kind == 0 || number == 0) {
             throw new MalformedFrameException("kind and number must be at least 1, were " + kind + " and " + number);
         }
-        Message message = switch ((int) kind) {
-            case RENEW -> renewal(frame, number);
-            case VOTE -> vote(frame, number);
-            default -> new Message.Recorded(record(frame, number));
+        LeaseMessage message = switch ((int) kind) {
+            case RENEW -> readRenewal(frame, number);
+            case VOTE -> readVote(frame, number);
+            default -> new LeaseMessage.RecordUpdate(readRecord(frame, number));
         };
         return new Packet(from, message);
     }
 
-    private static Message renewal(FrameReader frame, long number) {
-        List<Claim> claims =
-                frame.list(Message.MOST_NODES, LEAST_ENTRY_BYTES, entry -> new Claim(entry.node(), entry.oneOf(KINDS)));
-        return new Message.Renew(number, claims, revision(frame));
+    private static LeaseMessage readRenewal(FrameReader frame, long number) {
+        List<Claim> claims = frame.readList(
+                LeaseMessage.MAX_NODES,
+                MIN_ENTRY_BYTES,
+                entry -> new Claim(entry.readNode(), entry.readOneOf(CLAIM_KINDS)));
+        return new LeaseMessage.Renew(number, claims, readRecordRevision(frame));
     }
 
     /** Earlier releases end here. */
-    private static long revision(FrameReader frame) {
-        return frame.remaining() == 0 ? Message.NO_RECORDS : frame.varintAtMost(Long.MAX_VALUE);
+    private static long readRecordRevision(FrameReader frame) {
+        return frame.remaining() == 0 ? LeaseMessage.RECORD_UNSUPPORTED : frame.readVarintAtMost(Long.MAX_VALUE);
     }
 
-    private static ClusterRecord record(FrameReader frame, long revision) {
-        long clusterId = frame.fixed64();
-        List<NodeId> voters = frame.list(ClusterRecord.MOST_VOTERS, LEAST_ENTRY_BYTES - 1, FrameReader::node);
-        List<NodeId> out = frame.list(ClusterRecord.MOST_OUT, LEAST_ENTRY_BYTES - 1, FrameReader::node);
+    private static ClusterRecord readRecord(FrameReader frame, long revision) {
+        long clusterId = frame.readFixed64();
+        List<NodeId> voters = frame.readList(ClusterRecord.MOST_VOTERS, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
+        List<NodeId> out = frame.readList(ClusterRecord.MOST_OUT, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
         return new ClusterRecord(revision, clusterId, new TreeSet<>(voters), out);
     }
 
-    private static Message vote(FrameReader frame, long number) {
-        Message.Grant grant = frame.varintAtMost(1) == 1 ? Message.Grant.GRANTED : Message.Grant.REFUSED;
-        List<RemainingLease> remainingLeases = frame.list(
-                Message.MOST_NODES,
-                LEAST_ENTRY_BYTES,
-                entry -> new RemainingLease(entry.node(), entry.varintAtMost(RemainingLease.MOST_NANOS)));
-        return new Message.Vote(number, grant, remainingLeases, revision(frame));
+    private static LeaseMessage readVote(FrameReader frame, long number) {
+        LeaseMessage.Grant grant =
+                frame.readVarintAtMost(1) == 1 ? LeaseMessage.Grant.GRANTED : LeaseMessage.Grant.DENIED;
+        List<RemainingLease> remainingLeases = frame.readList(
+                LeaseMessage.MAX_NODES,
+                MIN_ENTRY_BYTES,
+                entry -> new RemainingLease(entry.readNode(), entry.readVarintAtMost(RemainingLease.MAX_NANOS)));
+        return new LeaseMessage.Vote(number, grant, remainingLeases, readRecordRevision(frame));
     }
 }

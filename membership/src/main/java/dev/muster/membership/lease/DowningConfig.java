@@ -22,16 +22,16 @@ import java.time.Duration;
  */
 public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     static final String ROOT = "muster.downing";
-    static final String DRY_RUN = ROOT + ".dry-run";
+    static final String DRY_RUN_KEY = ROOT + ".dry-run";
 
-    private static final String TRANSPORT = "pekko.remote.artery.transport";
-    private static final String ASKS = ROOT + ".hosts-ask-for-lease";
-    private static final String STOP_WITHIN = ROOT + ".stop-within";
+    private static final String TRANSPORT_KEY = "pekko.remote.artery.transport";
+    private static final String HOSTS_ASK_FOR_LEASE_KEY = ROOT + ".hosts-ask-for-lease";
+    private static final String STOP_WITHIN_KEY = ROOT + ".stop-within";
 
     /** Checks the margin. */
     public DowningConfig {
         if (removalMargin.isNegative()) {
-            throw new IllegalArgumentException(STOP_WITHIN + " must not be negative, was " + removalMargin);
+            throw new IllegalArgumentException(STOP_WITHIN_KEY + " must not be negative, was " + removalMargin);
         }
     }
 
@@ -42,60 +42,66 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
      */
     public static DowningConfig of(Config config) {
         try {
-            requireTcp(config.getString(TRANSPORT));
+            requireTcp(config.getString(TRANSPORT_KEY));
             if (!DirectConnections.isAuto(config)) {
                 config.getBoolean(DirectConnections.SETTING);
             }
-            String key = ROOT + "." + SwimConfig.profileOf(config, ROOT) + ".";
-            Strategy strategy = strategy(config);
-            boolean isAsked = config.getBoolean(ASKS) && !(strategy instanceof LeaseMajority);
-            DowningSettings settings = SwimConfig.checked(
-                    key,
+            String keyPrefix = ROOT + "." + SwimConfig.readProfileName(config, ROOT) + ".";
+            Strategy strategy = readStrategy(config);
+            boolean isLeaseEnforced =
+                    config.getBoolean(HOSTS_ASK_FOR_LEASE_KEY) && !(strategy instanceof LeaseMajority);
+            DowningSettings settings = SwimConfig.withConfigKeyInErrors(
+                    keyPrefix,
                     () -> new DowningSettings(
                             strategy,
-                            config.getDuration(key + "stable-after"),
-                            config.getDuration(key + "lease"),
-                            config.getDuration(key + "guard"),
-                            isAsked ? config.getDuration(key + "give-up-after") : Duration.ZERO));
-            return new DowningConfig(settings, isAsked ? Duration.ZERO : config.getDuration(STOP_WITHIN));
-        } catch (ConfigException fault) {
-            throw new IllegalArgumentException(String.valueOf(fault.getMessage()), fault);
+                            config.getDuration(keyPrefix + "stable-after"),
+                            config.getDuration(keyPrefix + "lease"),
+                            config.getDuration(keyPrefix + "guard"),
+                            isLeaseEnforced ? config.getDuration(keyPrefix + "give-up-after") : Duration.ZERO));
+            return new DowningConfig(settings, isLeaseEnforced ? Duration.ZERO : config.getDuration(STOP_WITHIN_KEY));
+        } catch (ConfigException invalid) {
+            throw new IllegalArgumentException(String.valueOf(invalid.getMessage()), invalid);
         }
     }
 
     private static void requireTcp(String transport) {
         if (transport.equalsIgnoreCase("aeron-udp")) {
-            throw new IllegalArgumentException(TRANSPORT + " must be tcp or tls-tcp, was " + transport
-                    + ": a member whose port refuses connections is taken for dead");
+            throw new IllegalArgumentException(TRANSPORT_KEY + " must be tcp or tls-tcp, was " + transport
+                    + ": Muster treats a member whose TCP port refuses connections as dead");
         }
     }
 
-    private static Strategy strategy(Config config) {
+    private static Strategy readStrategy(Config config) {
         String name = config.getString(ROOT + ".strategy");
-        String key = ROOT + "." + name + ".";
+        String keyPrefix = ROOT + "." + name + ".";
         return switch (name) {
-            case "keep-majority" -> new KeepMajority(config.getString(key + "role"));
+            case "keep-majority" -> new KeepMajority(config.getString(keyPrefix + "role"));
             case "static-quorum" ->
-                SwimConfig.checked(
-                        key, () -> new StaticQuorum(config.getInt(key + "size"), config.getString(key + "role")));
+                SwimConfig.withConfigKeyInErrors(
+                        keyPrefix,
+                        () -> new StaticQuorum(
+                                config.getInt(keyPrefix + "size"), config.getString(keyPrefix + "role")));
             case "keep-oldest" ->
                 new KeepOldest(
-                        config.getBoolean(key + "down-if-alone") ? KeepOldest.IfAlone.DOWN : KeepOldest.IfAlone.KEEP,
-                        config.getString(key + "role"));
+                        config.getBoolean(keyPrefix + "down-if-alone")
+                                ? KeepOldest.IfAlone.DOWN
+                                : KeepOldest.IfAlone.KEEP,
+                        config.getString(keyPrefix + "role"));
             case "keep-referee" ->
-                SwimConfig.checked(
-                        key,
+                SwimConfig.withConfigKeyInErrors(
+                        keyPrefix,
                         () -> new KeepReferee(
-                                new ContactPoint(config.getString(key + "host"), config.getInt(key + "port")),
-                                config.getInt(key + "least")));
+                                new ContactPoint(
+                                        config.getString(keyPrefix + "host"), config.getInt(keyPrefix + "port")),
+                                config.getInt(keyPrefix + "least")));
             case "down-all" -> new DownAll();
             case "lease-majority" ->
-                SwimConfig.checked(
-                        key,
+                SwimConfig.withConfigKeyInErrors(
+                        keyPrefix,
                         () -> new LeaseMajority(
-                                config.getString(key + "role"),
-                                config.getDuration(key + "minority-delay"),
-                                config.getDuration(key + "release-after")));
+                                config.getString(keyPrefix + "role"),
+                                config.getDuration(keyPrefix + "minority-delay"),
+                                config.getDuration(keyPrefix + "release-after")));
             default ->
                 throw new IllegalArgumentException(
                         ROOT + ".strategy must be one of keep-majority, static-quorum, keep-oldest, keep-referee,"

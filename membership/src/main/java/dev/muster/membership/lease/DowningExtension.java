@@ -5,7 +5,7 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.downing.Decision;
-import dev.muster.membership.downing.DecisionLog;
+import dev.muster.membership.downing.DecisionHistory;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.SwimExtension;
 import java.time.Duration;
@@ -29,28 +29,29 @@ import org.slf4j.Logger;
  * anyone. Thread safe.
  */
 public final class DowningExtension implements Extension {
-    private static final Logger log = OneLineLogger.of(DowningExtension.class);
+    private static final Logger LOG = OneLineLogger.of(DowningExtension.class);
 
     /** Where others are told, who may take their time: {@link DowningActor} renews the lease meanwhile. */
-    private final Executor telling;
+    private final Executor callbackExecutor;
 
-    private final boolean isNeeded;
-    private volatile long untilNanos = System.nanoTime();
-    private volatile long othersUntilNanos = untilNanos;
-    private final CompletableFuture<Void> granted = new CompletableFuture<>();
-    private final DecisionLog decisions = new DecisionLog();
+    private final boolean isLeaseRequired;
+    private volatile long leaseExpiryNanos = System.nanoTime();
+    private volatile long removedLeaseExpiryNanos = leaseExpiryNanos;
+    private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
+    private final DecisionHistory decisions = new DecisionHistory();
     private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
     /** Ends when the listeners have been told all decisions so far. */
-    private CompletableFuture<Void> told = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> lastNotification = CompletableFuture.completedFuture(null);
 
     private volatile @Nullable ActorRef actor;
 
     DowningExtension(ExtendedActorSystem system) {
-        this.telling = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
+        this.callbackExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
         Config config = system.settings().config();
-        this.isNeeded = MusterDowning.isNamedBy(config) && !config.getBoolean(DowningConfig.DRY_RUN);
-        if (!isNeeded) {
-            granted.complete(null);
+        this.isLeaseRequired =
+                MusterDowning.isConfiguredProvider(config) && !config.getBoolean(DowningConfig.DRY_RUN_KEY);
+        if (!isLeaseRequired) {
+            firstLease.complete(null);
         }
     }
 
@@ -60,49 +61,53 @@ public final class DowningExtension implements Extension {
     }
 
     /** Whether nodes here need a lease to act. */
-    public boolean isNeeded() {
-        return isNeeded;
+    public boolean isLeaseRequired() {
+        return isLeaseRequired;
     }
 
     /** Whether this node may act now. */
-    public boolean isValid() {
-        return !isNeeded || untilNanos - System.nanoTime() > 0;
+    public boolean mayAct() {
+        return !isLeaseRequired || leaseExpiryNanos - System.nanoTime() > 0;
     }
 
     /** For how long it may. */
-    public Duration left() {
-        return isNeeded
-                ? Duration.ofNanos(Math.max(0, untilNanos - System.nanoTime()))
+    public Duration remainingLeaseTime() {
+        return isLeaseRequired
+                ? Duration.ofNanos(Math.max(0, leaseExpiryNanos - System.nanoTime()))
                 : Duration.ofNanos(Long.MAX_VALUE);
     }
 
     /** Completes once this node has a lease for the first time; nobody who waits for that holds up another. */
-    public CompletionStage<Void> granted() {
-        return granted.isDone() ? granted.minimalCompletionStage() : granted.thenRunAsync(() -> {}, telling);
+    public CompletionStage<Void> whenFirstLeaseGranted() {
+        return firstLease.isDone()
+                ? firstLease.minimalCompletionStage()
+                : firstLease.thenRunAsync(() -> {}, callbackExecutor);
     }
 
     /** Completes when no removed member can act any more. */
-    public CompletionStage<Void> othersEnded() {
-        long leftNanos = othersUntilNanos - System.nanoTime();
-        return leftNanos <= 0
+    public CompletionStage<Void> whenRemovedMembersFenced() {
+        long remainingNanos = removedLeaseExpiryNanos - System.nanoTime();
+        return remainingNanos <= 0
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.runAsync(
-                        () -> {}, CompletableFuture.delayedExecutor(leftNanos, TimeUnit.NANOSECONDS, telling));
+                        () -> {},
+                        CompletableFuture.delayedExecutor(remainingNanos, TimeUnit.NANOSECONDS, callbackExecutor));
     }
 
     /** Whoever started the process of {@code node} says that it has ended. Does nothing where Muster does not down. */
-    public void ended(NodeId node) {
-        ActorRef present = actor;
-        if (present != null) {
-            present.tell(new DowningActor.Ended(node), ActorRef.noSender());
+    public void reportProcessExit(NodeId node) {
+        ActorRef current = actor;
+        if (current != null) {
+            current.tell(new DowningActor.ProcessExited(node), ActorRef.noSender());
         }
     }
 
-    /** This node is of the cluster {@code clusterId}, of which {@code records} keep a record; {@code known} is the last that was seen. */
-    public void isOf(long clusterId, Records records, ClusterRecord known) {
-        ActorRef present = actor;
-        if (present != null) {
-            present.tell(new DowningActor.Kept(clusterId, records, known), ActorRef.noSender());
+    /** This node is of the cluster {@code clusterId}, of which {@code recordClient} keep a record; {@code knownRecord} is the last that was seen. */
+    public void attachRecordStore(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord) {
+        ActorRef current = actor;
+        if (current != null) {
+            current.tell(
+                    new DowningActor.RecordStoreAttached(clusterId, recordClient, knownRecord), ActorRef.noSender());
         }
     }
 
@@ -114,44 +119,46 @@ public final class DowningExtension implements Extension {
     }
 
     /** Calls {@code listener} with each decision from now on, in their order, on a thread that may block. */
-    public Subscription listen(Consumer<Decision> listener) {
+    public Subscription addDecisionListener(Consumer<Decision> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }
 
     /** A listener is not ours: however long it takes and whatever it throws, nobody else waits for it but the other listeners. */
-    void decided(Decision decision) {
+    void publishDecision(Decision decision) {
         synchronized (decisions) {
             decisions.add(decision);
         }
-        List<Consumer<Decision>> present = List.copyOf(listeners);
-        told = told.thenRunAsync(
-                () -> present.stream().filter(listeners::contains).forEach(listener -> tell(listener, decision)),
-                telling);
+        List<Consumer<Decision>> current = List.copyOf(listeners);
+        lastNotification = lastNotification.thenRunAsync(
+                () -> current.stream()
+                        .filter(listeners::contains)
+                        .forEach(listener -> notifyListener(listener, decision)),
+                callbackExecutor);
     }
 
-    private static void tell(Consumer<Decision> listener, Decision decision) {
+    private static void notifyListener(Consumer<Decision> listener, Decision decision) {
         try {
             listener.accept(decision);
         } catch (RuntimeException | Error thrown) {
-            log.error("A listener to downing failed on [{}]", decision.victims(), thrown);
+            LOG.error("A downing listener failed while handling the decision to down [{}]", decision.victims(), thrown);
         }
     }
 
-    void startedAs(ActorRef started) {
-        actor = started;
+    void setActor(ActorRef downingActor) {
+        actor = downingActor;
     }
 
-    void lasts(long thenNanos) {
-        untilNanos = thenNanos;
-        if (!granted.isDone() && isValid()) {
-            granted.complete(null);
+    void setLeaseExpiry(long expiryNanos) {
+        leaseExpiryNanos = expiryNanos;
+        if (!firstLease.isDone() && mayAct()) {
+            firstLease.complete(null);
         }
     }
 
-    void othersLast(long thenNanos) {
-        if (thenNanos - othersUntilNanos > 0) {
-            othersUntilNanos = thenNanos;
+    void extendRemovedLeaseExpiry(long expiryNanos) {
+        if (expiryNanos - removedLeaseExpiryNanos > 0) {
+            removedLeaseExpiryNanos = expiryNanos;
         }
     }
 

@@ -19,27 +19,27 @@ import java.time.Duration;
  */
 public record DowningSettings(
         Strategy strategy, Duration stableAfter, Duration lease, Duration guard, Duration giveUpAfter) {
-    private static final Duration SHORTEST_LEASE = Duration.ofMillis(100);
-    private static final Duration LONGEST_LEASE = Duration.ofMinutes(10);
-    private static final int LEAST_GUARD_SHARE = 100;
-    private static final int RENEWALS = 6;
+    private static final Duration MIN_LEASE = Duration.ofMillis(100);
+    private static final Duration MAX_LEASE = Duration.ofMinutes(10);
+    private static final int MAX_LEASE_TO_GUARD_RATIO = 100;
+    private static final int RENEWALS_PER_LEASE = 6;
 
     /** Checks each value and that the guard covers some drift. */
     public DowningSettings {
         requireNotNegative("stableAfter", stableAfter);
         requireNotNegative("giveUpAfter", giveUpAfter);
-        if (lease.compareTo(SHORTEST_LEASE) < 0 || lease.compareTo(LONGEST_LEASE) > 0) {
+        if (lease.compareTo(MIN_LEASE) < 0 || lease.compareTo(MAX_LEASE) > 0) {
             throw new IllegalArgumentException(
                     "lease must be between 100 ms and 10 min, was " + lease.toMillis() + " ms");
         }
-        if (guard.compareTo(lease.dividedBy(LEAST_GUARD_SHARE)) < 0 || guard.compareTo(lease) > 0) {
+        if (guard.compareTo(lease.dividedBy(MAX_LEASE_TO_GUARD_RATIO)) < 0 || guard.compareTo(lease) > 0) {
             throw new IllegalArgumentException("guard must be between a hundredth of lease and all of it, was "
                     + guard.toMillis() + " ms with a lease of " + lease.toMillis() + " ms");
         }
     }
 
     /** Whether the store's record of the cluster says who counts: only where all members do. */
-    public boolean countsByRecord() {
+    public boolean usesClusterRecord() {
         return strategy instanceof KeepMajority majority && majority.role().isEmpty();
     }
 
@@ -55,7 +55,7 @@ public record DowningSettings(
 
     /** How often the lease is renewed. */
     Duration renewInterval() {
-        return lease.dividedBy(RENEWALS);
+        return lease.dividedBy(RENEWALS_PER_LEASE);
     }
 
     private static void requireNotNegative(String name, Duration value) {

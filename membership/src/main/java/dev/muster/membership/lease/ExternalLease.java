@@ -11,51 +11,51 @@ import org.jspecify.annotations.Nullable;
 
 /** The lease that is kept outside of the cluster, for {@link LeaseMajority}; other strategies need none. Not thread safe. */
 final class ExternalLease {
-    private final @Nullable LeaseMajority majority;
+    private final @Nullable LeaseMajority leaseStrategy;
     private State state = State.IDLE;
-    private long neededNanos;
+    private long lastNeededNanos;
 
     private enum State {
         IDLE,
-        ASKED,
+        REQUESTED,
         HELD
     }
 
     ExternalLease(Strategy strategy) {
-        this.majority = strategy instanceof LeaseMajority wanted ? wanted : null;
+        this.leaseStrategy = strategy instanceof LeaseMajority leaseMajority ? leaseMajority : null;
     }
 
     /** Whether this side may down others now; asks for the lease if that is not known. */
-    boolean admits(long nowNanos, Census census, SortedSet<NodeId> victims, List<Output> outputs) {
-        if (majority == null) {
+    boolean checkOrAcquire(long nowNanos, Census census, SortedSet<NodeId> victims, List<DowningOutput> outputs) {
+        if (leaseStrategy == null) {
             return true;
         }
-        neededNanos = nowNanos;
+        lastNeededNanos = nowNanos;
         if (state == State.IDLE) {
-            state = State.ASKED;
-            outputs.add(new Output.Acquire(majority.delay(new Split(census, victims))));
+            state = State.REQUESTED;
+            outputs.add(new DowningOutput.AcquireExternalLease(leaseStrategy.acquireDelay(new Split(census, victims))));
         }
         return state == State.HELD;
     }
 
-    void acquired(long nowNanos) {
+    void onAcquired(long nowNanos) {
         state = State.HELD;
-        neededNanos = nowNanos;
+        lastNeededNanos = nowNanos;
     }
 
-    void denied() {
+    void onDenied() {
         state = State.IDLE;
     }
 
     /** Lets go of the lease once nobody has been missing for long enough. */
-    void tick(long nowNanos, boolean isAnyoneMissing, List<Output> outputs) {
-        if (isAnyoneMissing) {
-            neededNanos = nowNanos;
-        } else if (majority != null
+    void tick(long nowNanos, boolean hasUnreachableMembers, List<DowningOutput> outputs) {
+        if (hasUnreachableMembers) {
+            lastNeededNanos = nowNanos;
+        } else if (leaseStrategy != null
                 && state == State.HELD
-                && nowNanos - neededNanos >= majority.releaseAfter().toNanos()) {
+                && nowNanos - lastNeededNanos >= leaseStrategy.releaseAfter().toNanos()) {
             state = State.IDLE;
-            outputs.add(new Output.Release());
+            outputs.add(new DowningOutput.ReleaseExternalLease());
         }
     }
 }

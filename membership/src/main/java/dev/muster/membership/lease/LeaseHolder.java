@@ -23,132 +23,137 @@ import java.util.function.Predicate;
  */
 final class LeaseHolder {
     private final NodeId self;
-    private final Set<Rule> off;
-    private final long lengthNanos;
+    private final Set<DowningRule> disabledRules;
+    private final long leaseDurationNanos;
     private final OwnLease lease;
-    private final Quorums quorums;
-    private final Patience patience;
+    private final JointQuorum jointQuorum;
+    private final SelfDowningTimer selfDowningTimer;
 
     LeaseHolder(
-            NodeId self, DowningSettings settings, Deaths deaths, Electorate electorate, Set<Rule> off, long nowNanos) {
+            NodeId self,
+            DowningSettings settings,
+            DeadMemberTracker deadMembers,
+            RecordedVoters recordedVoters,
+            Set<DowningRule> disabledRules,
+            long nowNanos) {
         this.self = self;
-        this.off = off;
-        this.lengthNanos = settings.lease().toNanos();
-        this.lease = new OwnLease(lengthNanos, nowNanos);
-        this.quorums = new Quorums(self, settings.strategy(), deaths, electorate, off);
-        this.patience = new Patience(settings, nowNanos);
+        this.disabledRules = disabledRules;
+        this.leaseDurationNanos = settings.lease().toNanos();
+        this.lease = new OwnLease(leaseDurationNanos, nowNanos);
+        this.jointQuorum = new JointQuorum(self, settings.strategy(), deadMembers, recordedVoters, disabledRules);
+        this.selfDowningTimer = new SelfDowningTimer(settings, nowNanos);
     }
 
-    /** These are the members now. To be followed by {@link #count} once it is known why former members are gone. */
-    void look(long nowNanos, Census census) {
-        quorums.look(census);
+    /** These are the members now. To be followed by {@link #updateLease} once it is known why former members are gone. */
+    void onViewChanged(long nowNanos, Census census) {
+        jointQuorum.onViewChanged(census);
         if (lease.isValid(nowNanos)) {
-            quorums.caughtUp();
+            jointQuorum.clearHistory();
         }
     }
 
     /** This member cannot have decided against this node. */
-    void excuse(NodeId node) {
-        quorums.excuse(node);
+    void exemptFromPastQuorums(NodeId node) {
+        jointQuorum.exemptFromPastQuorums(node);
     }
 
     /**
-     * The members in {@code dead} have ended, those in {@code rest} have not. Returns whether some of the dead stop
+     * The members in {@code dead} have ended, those in {@code living} have not. Returns whether some of the dead stop
      * counting now.
      */
-    boolean bury(long nowNanos, SortedSet<NodeId> dead, SortedSet<NodeId> rest) {
+    boolean excludeDeadMembers(long nowNanos, SortedSet<NodeId> dead, SortedSet<NodeId> living) {
         boolean isChanged = false;
-        if (isEntitled(nowNanos)) {
-            dead.forEach(quorums::excuse);
-            boolean isNeeded = !quorums.holds(rest);
+        if (hasLease(nowNanos)) {
+            dead.forEach(jointQuorum::exemptFromPastQuorums);
+            boolean lacksQuorum = !jointQuorum.isQuorum(living);
             for (NodeId node : dead) {
-                isChanged |= isNeeded && quorums.bury(node);
+                isChanged |= lacksQuorum && jointQuorum.excludeIfFailedJoiner(node);
             }
         }
         return isChanged;
     }
 
     /** This member will never grant this node anything again. */
-    void estranged(NodeId node) {
-        quorums.estranged(node);
+    void onQuarantinedBy(NodeId node) {
+        jointQuorum.onQuarantinedBy(node);
     }
 
     /** Whether these are a quorum. */
     boolean isQuorum(SortedSet<NodeId> side) {
-        return quorums.holds(side);
+        return jointQuorum.isQuorum(side);
     }
 
-    /** The renewal {@code number} is sent. */
-    void asked(long nowNanos, long number) {
-        lease.asked(nowNanos, number, self);
-        count(nowNanos, number);
+    /** The renewal {@code renewalNumber} is sent. */
+    void onRenewalSent(long nowNanos, long renewalNumber) {
+        lease.onRenewalSent(nowNanos, renewalNumber, self);
+        evaluateRenewal(nowNanos, renewalNumber);
     }
 
-    /** {@code by} has granted the renewal {@code number}. */
-    void granted(long nowNanos, long number, NodeId by) {
-        lease.granted(number, by);
-        count(nowNanos, number);
+    /** {@code voter} has granted the renewal {@code renewalNumber}. */
+    void onGrant(long nowNanos, long renewalNumber, NodeId voter) {
+        lease.onGrant(renewalNumber, voter);
+        evaluateRenewal(nowNanos, renewalNumber);
     }
 
     /** A node that does not count yet gets no lease, but learns from the quorum that the others know it. */
-    private void count(long nowNanos, long number) {
-        if (quorums.isSettled()) {
-            count(nowNanos);
-        } else if (lease.isGranted(nowNanos, number, quorums::holds)) {
-            quorums.caughtUp();
-            patience.granted(nowNanos);
+    private void evaluateRenewal(long nowNanos, long renewalNumber) {
+        if (jointQuorum.isSelfVoter()) {
+            updateLease(nowNanos);
+        } else if (lease.isGrantedByQuorum(nowNanos, renewalNumber, jointQuorum::isQuorum)) {
+            jointQuorum.clearHistory();
+            selfDowningTimer.reset(nowNanos);
         }
     }
 
     /** Looks whether there is a lease now. */
-    void count(long nowNanos) {
-        if (quorums.isSettled() && lease.count(quorums::holds)) {
-            if (off.contains(Rule.LEASE_FROM_SENDING)) {
-                lease.extend(nowNanos + lengthNanos);
+    void updateLease(long nowNanos) {
+        if (jointQuorum.isSelfVoter() && lease.extendFromNewestQuorum(jointQuorum::isQuorum)) {
+            if (disabledRules.contains(DowningRule.LEASE_FROM_SENDING)) {
+                lease.extendUntil(nowNanos + leaseDurationNanos);
             }
             if (lease.isValid(nowNanos)) {
-                quorums.caughtUp();
+                jointQuorum.clearHistory();
             }
         }
     }
 
-    boolean isEntitled(long nowNanos) {
+    boolean hasLease(long nowNanos) {
         return lease.isValid(nowNanos);
     }
 
     /** Until when it has a lease, or had one. */
-    long untilNanos() {
-        return lease.untilNanos();
+    long expiryNanos() {
+        return lease.expiryNanos();
     }
 
     /** Which of {@code members} have granted nothing since the last lease. */
-    SortedSet<NodeId> missing(SortedSet<NodeId> members) {
-        return Split.without(members, lease.granters());
+    SortedSet<NodeId> membersWithoutGrant(SortedSet<NodeId> members) {
+        return Split.without(members, lease.grantors());
     }
 
     /**
      * Why this node has to end, if it has to. A node that a quorum has removed can hold no lease: one that seems valid
      * is left over from before the machine was suspended.
      */
-    Optional<Decision.Ground> groundToEnd(long nowNanos, Judgement judgement) {
-        if (quorums.isEstranged()) {
+    Optional<Decision.Ground> findSelfDowningReason(long nowNanos, Judgement judgement) {
+        if (jointQuorum.isQuorumLostToQuarantine()) {
             return Optional.of(Decision.Ground.REMOVED);
         }
         if (lease.isValid(nowNanos)) {
-            patience.granted(nowNanos);
+            selfDowningTimer.reset(nowNanos);
             return Optional.empty();
         }
-        if (quorums.isOut()) {
+        if (jointQuorum.isQuorumImpossible()) {
             return Optional.of(Decision.Ground.REMOVED);
         }
-        boolean isOver = patience.isOver(nowNanos, judgement);
+        boolean hasTimedOut = selfDowningTimer.hasTimedOut(nowNanos, judgement);
         Decision.Ground ground = judgement.isLost() ? Decision.Ground.LOST : Decision.Ground.NO_LEASE;
-        return isOver ? Optional.of(ground) : Optional.empty();
+        return hasTimedOut ? Optional.of(ground) : Optional.empty();
     }
 
     /** This node acts no more. */
-    void end(long nowNanos) {
-        lease.end(nowNanos);
+    void dropLease(long nowNanos) {
+        lease.drop(nowNanos);
     }
 
     /**
@@ -156,56 +161,56 @@ final class LeaseHolder {
      * here before it ends for those who granted it. Not thread safe.
      */
     static final class OwnLease {
-        private static final int MOST_ROUNDS = 16;
+        private static final int MAX_PENDING_RENEWALS = 16;
 
-        private final long lengthNanos;
-        private final Deque<Round> rounds = new ArrayDeque<>();
-        private long untilNanos;
+        private final long leaseDurationNanos;
+        private final Deque<PendingRenewal> pendingRenewals = new ArrayDeque<>();
+        private long expiryNanos;
 
         /** A renewal, and who has granted it. */
-        private record Round(long number, long sentNanos, SortedSet<NodeId> granters) {}
+        private record PendingRenewal(long renewalNumber, long sentNanos, SortedSet<NodeId> grantors) {}
 
-        OwnLease(long lengthNanos, long nowNanos) {
-            this.lengthNanos = lengthNanos;
-            this.untilNanos = nowNanos;
+        OwnLease(long leaseDurationNanos, long nowNanos) {
+            this.leaseDurationNanos = leaseDurationNanos;
+            this.expiryNanos = nowNanos;
         }
 
         /** A renewal is sent; {@code self} grants it. The oldest of too many is given up. */
-        void asked(long nowNanos, long number, NodeId self) {
-            SortedSet<NodeId> granters = new TreeSet<>();
-            granters.add(self);
-            rounds.addFirst(new Round(number, nowNanos, granters));
-            if (rounds.size() > MOST_ROUNDS) {
-                rounds.removeLast();
+        void onRenewalSent(long nowNanos, long renewalNumber, NodeId self) {
+            SortedSet<NodeId> grantors = new TreeSet<>();
+            grantors.add(self);
+            pendingRenewals.addFirst(new PendingRenewal(renewalNumber, nowNanos, grantors));
+            if (pendingRenewals.size() > MAX_PENDING_RENEWALS) {
+                pendingRenewals.removeLast();
             }
         }
 
         /** Somebody grants a renewal. */
-        void granted(long number, NodeId by) {
-            for (Round round : rounds) {
-                if (round.number() == number) {
-                    round.granters().add(by);
+        void onGrant(long renewalNumber, NodeId voter) {
+            for (PendingRenewal renewal : pendingRenewals) {
+                if (renewal.renewalNumber() == renewalNumber) {
+                    renewal.grantors().add(voter);
                 }
             }
         }
 
         /** Whether a quorum has granted that renewal in time for a lease. */
-        boolean isGranted(long nowNanos, long number, Predicate<SortedSet<NodeId>> isQuorum) {
-            return rounds.stream()
-                    .anyMatch(round -> round.number() == number
-                            && nowNanos - round.sentNanos() < lengthNanos
-                            && isQuorum.test(round.granters()));
+        boolean isGrantedByQuorum(long nowNanos, long renewalNumber, Predicate<SortedSet<NodeId>> isQuorum) {
+            return pendingRenewals.stream()
+                    .anyMatch(renewal -> renewal.renewalNumber() == renewalNumber
+                            && nowNanos - renewal.sentNanos() < leaseDurationNanos
+                            && isQuorum.test(renewal.grantors()));
         }
 
         /** Takes the newest renewal that has a quorum, if one has; older ones are of no use then. */
-        boolean count(Predicate<SortedSet<NodeId>> isQuorum) {
+        boolean extendFromNewestQuorum(Predicate<SortedSet<NodeId>> isQuorum) {
             boolean isRenewed = false;
-            for (Iterator<Round> newestFirst = rounds.iterator(); newestFirst.hasNext(); ) {
-                Round round = newestFirst.next();
+            for (Iterator<PendingRenewal> newestFirst = pendingRenewals.iterator(); newestFirst.hasNext(); ) {
+                PendingRenewal renewal = newestFirst.next();
                 if (isRenewed) {
                     newestFirst.remove();
-                } else if (isQuorum.test(round.granters())) {
-                    extend(round.sentNanos() + lengthNanos);
+                } else if (isQuorum.test(renewal.grantors())) {
+                    extendUntil(renewal.sentNanos() + leaseDurationNanos);
                     newestFirst.remove();
                     isRenewed = true;
                 }
@@ -214,34 +219,34 @@ final class LeaseHolder {
         }
 
         /** Who has granted anything since the last renewal that had a quorum. */
-        SortedSet<NodeId> granters() {
-            SortedSet<NodeId> granters = new TreeSet<>();
-            rounds.forEach(round -> granters.addAll(round.granters()));
-            return granters;
+        SortedSet<NodeId> grantors() {
+            SortedSet<NodeId> grantors = new TreeSet<>();
+            pendingRenewals.forEach(renewal -> grantors.addAll(renewal.grantors()));
+            return grantors;
         }
 
         /** Makes the lease last until then, if it did not anyway. */
-        void extend(long thenNanos) {
-            if (thenNanos - untilNanos > 0) {
-                untilNanos = thenNanos;
+        void extendUntil(long newExpiryNanos) {
+            if (newExpiryNanos - expiryNanos > 0) {
+                expiryNanos = newExpiryNanos;
             }
         }
 
         /** This node gives its lease up. */
-        void end(long nowNanos) {
-            rounds.clear();
+        void drop(long nowNanos) {
+            pendingRenewals.clear();
             if (isValid(nowNanos)) {
-                untilNanos = nowNanos;
+                expiryNanos = nowNanos;
             }
         }
 
         boolean isValid(long nowNanos) {
-            return untilNanos - nowNanos > 0;
+            return expiryNanos - nowNanos > 0;
         }
 
         /** When it ends, or ended. */
-        long untilNanos() {
-            return untilNanos;
+        long expiryNanos() {
+            return expiryNanos;
         }
     }
 
@@ -251,34 +256,35 @@ final class LeaseHolder {
      * it do not speak to it, and those that joined later do not know. Time in which the node stood still does not
      * count. Not thread safe.
      */
-    static final class Patience {
+    static final class SelfDowningTimer {
         /** Enough for all members to hear of a new one by gossip. */
-        private static final int MOST_LEASES = 10;
+        private static final int MAX_LEASE_PERIODS = 10;
 
-        private final long stepNanos;
-        private final long lostNanos;
-        private final long mostNanos;
-        private long lastNanos;
+        private final long maxStepNanos;
+        private final long losingSideTimeoutNanos;
+        private final long maxTimeoutNanos;
+        private long lastCheckNanos;
         private long waitedNanos;
 
-        Patience(DowningSettings settings, long nowNanos) {
-            this.stepNanos = settings.renewInterval().toNanos();
-            this.lostNanos = settings.giveUpAfter().toNanos();
-            this.mostNanos = Math.max(lostNanos, settings.lease().toNanos() * MOST_LEASES);
-            this.lastNanos = nowNanos;
+        SelfDowningTimer(DowningSettings settings, long nowNanos) {
+            this.maxStepNanos = settings.renewInterval().toNanos();
+            this.losingSideTimeoutNanos = settings.giveUpAfter().toNanos();
+            this.maxTimeoutNanos =
+                    Math.max(losingSideTimeoutNanos, settings.lease().toNanos() * MAX_LEASE_PERIODS);
+            this.lastCheckNanos = nowNanos;
         }
 
         /** This node has a lease, or would have one if it were up. */
-        void granted(long nowNanos) {
+        void reset(long nowNanos) {
             waitedNanos = 0;
-            lastNanos = nowNanos;
+            lastCheckNanos = nowNanos;
         }
 
         /** Whether it has waited for too long by now, given what it makes of what it sees. */
-        boolean isOver(long nowNanos, Judgement judgement) {
-            waitedNanos += Math.min(nowNanos - lastNanos, stepNanos);
-            lastNanos = nowNanos;
-            return waitedNanos >= (judgement.isLost() ? lostNanos : mostNanos);
+        boolean hasTimedOut(long nowNanos, Judgement judgement) {
+            waitedNanos += Math.min(nowNanos - lastCheckNanos, maxStepNanos);
+            lastCheckNanos = nowNanos;
+            return waitedNanos >= (judgement.isLost() ? losingSideTimeoutNanos : maxTimeoutNanos);
         }
     }
 
@@ -287,58 +293,63 @@ final class LeaseHolder {
      * and may since have been replaced by members that do not know. So the next lease has to come from a quorum of all
      * voters since the last one; if those that are left cannot be that quorum, this node is out. Not thread safe.
      */
-    static final class Quorums {
+    static final class JointQuorum {
         /** How often the voters may change while this node has no lease. It is out after that. */
-        private static final int MOST_CHANGES = 32;
+        private static final int MAX_PAST_MEMBERSHIPS = 32;
 
         private final NodeId self;
         private final Strategy strategy;
-        private final Deaths deaths;
-        private final Electorate electorate;
-        private final Set<Rule> off;
-        private final List<Census> past = new ArrayList<>();
-        private final SortedSet<NodeId> excused = new TreeSet<>();
-        private final SortedSet<NodeId> estranged = new TreeSet<>();
-        private final SortedSet<NodeId> stillborn = new TreeSet<>();
+        private final DeadMemberTracker deadMembers;
+        private final RecordedVoters recordedVoters;
+        private final Set<DowningRule> disabledRules;
+        private final List<Census> pastMemberships = new ArrayList<>();
+        private final SortedSet<NodeId> exemptMembers = new TreeSet<>();
+        private final SortedSet<NodeId> quarantinedBy = new TreeSet<>();
+        private final SortedSet<NodeId> failedJoiners = new TreeSet<>();
         private Census census = Census.EMPTY;
 
-        Quorums(NodeId self, Strategy strategy, Deaths deaths, Electorate electorate, Set<Rule> off) {
+        JointQuorum(
+                NodeId self,
+                Strategy strategy,
+                DeadMemberTracker deadMembers,
+                RecordedVoters recordedVoters,
+                Set<DowningRule> disabledRules) {
             this.self = self;
             this.strategy = strategy;
-            this.deaths = deaths;
-            this.electorate = electorate;
-            this.off = off;
+            this.deadMembers = deadMembers;
+            this.recordedVoters = recordedVoters;
+            this.disabledRules = disabledRules;
         }
 
         /** These are the members now. */
-        void look(Census next) {
+        void onViewChanged(Census next) {
             if (census.isIn(self) && !census.established().equals(next.established())) {
-                past.add(census);
+                pastMemberships.add(census);
             }
             census = next;
-            estranged.removeIf(node -> next.find(node).isEmpty());
-            stillborn.removeIf(node -> {
+            quarantinedBy.removeIf(node -> next.find(node).isEmpty());
+            failedJoiners.removeIf(node -> {
                 boolean isRemoved = next.find(node).isEmpty();
                 if (isRemoved) {
-                    electorate.forget(node);
+                    recordedVoters.forgetFailedJoiner(node);
                 }
                 return isRemoved;
             });
         }
 
         /** This member does not hear this node any more, and never will. */
-        void estranged(NodeId node) {
-            estranged.add(node);
+        void onQuarantinedBy(NodeId node) {
+            quarantinedBy.add(node);
         }
 
         /** Whether so many do not hear this node any more that the others are no quorum. */
-        boolean isEstranged() {
-            return !estranged.isEmpty() && !holdsNow(left());
+        boolean isQuorumLostToQuarantine() {
+            return !quarantinedBy.isEmpty() && !isCurrentQuorum(membersNotQuarantiningSelf());
         }
 
         /** This member cannot have decided against this node: it has left, or has ended while this node had a lease. */
-        void excuse(NodeId node) {
-            excused.add(node);
+        void exemptFromPastQuorums(NodeId node) {
+            exemptMembers.add(node);
         }
 
         /**
@@ -346,50 +357,55 @@ final class LeaseHolder {
          * does not count any more: otherwise members that join and end at once could cost a quorum. Returns whether it
          * stops counting now.
          */
-        boolean bury(NodeId node) {
-            return !census.hasBeenUp(node) && !off.contains(Rule.STILLBORN_DO_NOT_COUNT) && stillborn.add(node);
+        boolean excludeIfFailedJoiner(NodeId node) {
+            return !census.hasBeenUp(node)
+                    && !disabledRules.contains(DowningRule.FAILED_JOINERS_DO_NOT_COUNT)
+                    && failedJoiners.add(node);
         }
 
         /** A quorum has granted a lease, so nobody has decided against this node. */
-        void caughtUp() {
-            past.clear();
-            excused.clear();
+        void clearHistory() {
+            pastMemberships.clear();
+            exemptMembers.clear();
         }
 
-        boolean holds(SortedSet<NodeId> side) {
-            return holdsNow(side) && past.stream().allMatch(voters -> held(voters, side));
+        boolean isQuorum(SortedSet<NodeId> side) {
+            return isCurrentQuorum(side)
+                    && pastMemberships.stream().allMatch(membership -> isPastQuorum(membership, side));
         }
 
-        private boolean holdsNow(SortedSet<NodeId> side) {
-            SortedSet<NodeId> ended = new TreeSet<>(stillborn);
-            ended.removeIf(node -> !deaths.isDead(node));
-            Census living = census.without(ended).without(electorate.out());
-            Census counted = off.contains(Rule.DOWN_STILL_COUNTS) ? living.without(census.down()) : living;
-            return (strategy.holds(counted, side) && electorate.holds(census, side, ended))
-                    || (off.contains(Rule.ONE_HALF_WINS)
+        private boolean isCurrentQuorum(SortedSet<NodeId> side) {
+            SortedSet<NodeId> deadJoiners = new TreeSet<>(failedJoiners);
+            deadJoiners.removeIf(node -> !deadMembers.isDead(node));
+            Census living = census.without(deadJoiners).without(recordedVoters.formerMembers());
+            Census counted =
+                    disabledRules.contains(DowningRule.DOWN_STILL_COUNTS) ? living.without(census.down()) : living;
+            return (strategy.holds(counted, side) && recordedVoters.isQuorum(census, side, deadJoiners))
+                    || (disabledRules.contains(DowningRule.ONE_HALF_WINS)
                             && 2 * side.size() == census.present().size());
         }
 
-        private boolean held(Census voters, SortedSet<NodeId> side) {
-            return strategy.holds(voters.without(excused).without(electorate.out()), side);
+        private boolean isPastQuorum(Census membership, SortedSet<NodeId> side) {
+            return strategy.holds(membership.without(exemptMembers).without(recordedVoters.formerMembers()), side);
         }
 
         /**
          * Whether this node counts itself. Others do not wait for a node that has not seen itself become up, so the
          * members it knows may be long out of date.
          */
-        boolean isSettled() {
-            return census.hasBeenUp(self) && electorate.hasSelf();
+        boolean isSelfVoter() {
+            return census.hasBeenUp(self) && recordedVoters.isSelfEligible();
         }
 
         /** Whether those who still hear this node are no quorum of those who could grant a lease earlier, so that it never gets one again. */
-        boolean isOut() {
-            SortedSet<NodeId> left = left();
-            return past.size() > MOST_CHANGES || past.stream().anyMatch(voters -> !held(voters, left));
+        boolean isQuorumImpossible() {
+            SortedSet<NodeId> remaining = membersNotQuarantiningSelf();
+            return pastMemberships.size() > MAX_PAST_MEMBERSHIPS
+                    || pastMemberships.stream().anyMatch(membership -> !isPastQuorum(membership, remaining));
         }
 
-        private SortedSet<NodeId> left() {
-            return Split.without(census.present(), estranged);
+        private SortedSet<NodeId> membersNotQuarantiningSelf() {
+            return Split.without(census.present(), quarantinedBy);
         }
     }
 }

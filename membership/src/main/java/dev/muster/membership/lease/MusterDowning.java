@@ -3,7 +3,7 @@ package dev.muster.membership.lease;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
-import dev.muster.membership.downing.DecisionText;
+import dev.muster.membership.downing.DecisionLogFormat;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.log.OneLineLogger;
@@ -45,20 +45,20 @@ import scala.concurrent.duration.FiniteDuration;
  * Muster only says what it would have done.
  */
 public class MusterDowning extends DowningProvider {
-    private static final Logger log = OneLineLogger.of(MusterDowning.class);
+    private static final Logger LOG = OneLineLogger.of(MusterDowning.class);
     /** The setting of Pekko that names it. */
-    static final String KEY = "pekko.cluster.downing-provider-class";
+    static final String PROVIDER_KEY = "pekko.cluster.downing-provider-class";
 
-    private static final Set<String> NAMES =
+    private static final Set<String> PROVIDER_CLASS_NAMES =
             Set.of(MusterDowning.class.getName(), "dev.muster.membership.internal.MusterDowning");
 
-    private static final String NAME = "muster-downing";
-    private static final List<String> PATH = List.of("system", "cluster", "core", "daemon", "downingProvider");
-    private static final Duration SELF_TEST_LIMIT = Duration.ofSeconds(10);
+    private static final String TRANSPORT_NAME = "muster-downing";
+    private static final List<String> ACTOR_PATH = List.of("system", "cluster", "core", "daemon", "downingProvider");
+    private static final Duration SELF_TEST_TIMEOUT = Duration.ofSeconds(10);
 
     private final ExtendedActorSystem system;
     private final DowningConfig config;
-    private final Optional<DowningProvider> decider;
+    private final Optional<DowningProvider> dryRunResolver;
 
     /**
      * Called by Pekko.
@@ -68,105 +68,114 @@ public class MusterDowning extends DowningProvider {
     public MusterDowning(ActorSystem system) {
         this.system = (ExtendedActorSystem) system;
         this.config = DowningConfig.of(system.settings().config());
-        boolean isDryRun = system.settings().config().getBoolean(DowningConfig.DRY_RUN);
-        this.decider = isDryRun ? Optional.of(new SplitBrainResolverProvider(system)) : Optional.empty();
-        LastConnections.closeInTime(this.system);
+        boolean isDryRun = system.settings().config().getBoolean(DowningConfig.DRY_RUN_KEY);
+        this.dryRunResolver = isDryRun ? Optional.of(new SplitBrainResolverProvider(system)) : Optional.empty();
+        ShutdownConnectionCloser.registerShutdownTask(this.system);
     }
 
     /** Whether a configuration has Muster down members. */
-    static boolean isNamedBy(Config config) {
-        return NAMES.contains(config.getString(KEY));
+    static boolean isConfiguredProvider(Config config) {
+        return PROVIDER_CLASS_NAMES.contains(config.getString(PROVIDER_KEY));
     }
 
     @Override
     public FiniteDuration downRemovalMargin() {
-        return decider.map(DowningProvider::downRemovalMargin)
+        return dryRunResolver
+                .map(DowningProvider::downRemovalMargin)
                 .orElseGet(() -> FiniteDuration.create(config.removalMargin().toNanos(), TimeUnit.NANOSECONDS));
     }
 
     @Override
     public Option<Props> downingActorProps() {
-        Lease external = config.settings().strategy() instanceof LeaseMajority ? externalLease() : null;
-        return Option.apply(SwimExtension.props(
+        Lease externalLease = config.settings().strategy() instanceof LeaseMajority ? createExternalLease() : null;
+        return Option.apply(SwimExtension.clusterActorProps(
                 DowningActor.Command.class,
-                DowningActor.Received::new,
-                DowningActor.Followed::new,
-                behavior(external)));
+                DowningActor.FrameReceived::new,
+                DowningActor.ClusterEventReceived::new,
+                createBehavior(externalLease)));
     }
 
-    private Behavior<DowningActor.Command> behavior(@Nullable Lease external) {
+    private Behavior<DowningActor.Command> createBehavior(@Nullable Lease externalLease) {
         return Behaviors.setup(context -> {
             Cluster cluster = Cluster.get(system);
             SwimExtension swim = SwimExtension.get(system);
             DowningExtension extension = DowningExtension.get(system);
-            extension.startedAs(Adapter.toClassic(context.getSelf()));
-            decider.map(provider -> provider.downingActorProps().get())
-                    .ifPresent(pekkos -> Adapter.actorOf(context, pekkos, "pekko"));
-            NodeId self = MembershipView.nodeOf(cluster.selfUniqueAddress());
-            RunLocks.hold(self);
-            system.registerOnTermination(() -> RunLocks.release(self));
-            boolean isDirect = DirectConnections.areGiven(system.settings().config());
-            log.info(
+            extension.setActor(Adapter.toClassic(context.getSelf()));
+            dryRunResolver
+                    .map(provider -> provider.downingActorProps().get())
+                    .ifPresent(resolverProps -> Adapter.actorOf(context, resolverProps, "pekko"));
+            NodeId self = MembershipView.toNodeId(cluster.selfUniqueAddress());
+            NodeFileLocks.acquire(self);
+            system.registerOnTermination(() -> NodeFileLocks.release(self));
+            boolean isDirect = DirectConnections.areDirect(system.settings().config());
+            LOG.info(
                     isDirect
-                            ? "A member whose port refuses connections counts as ended"
-                            : "Something stands before the ports of the members, so one that refuses connections need not have ended");
+                            ? "Connections between members are direct, so a refused connection counts "
+                                    + "as proof that a member's process has exited"
+                            : "Connections between members may pass through a proxy "
+                                    + "(muster.downing.direct-connections), so a refused connection does not "
+                                    + "count as proof that a member's process has exited");
             DowningActor.Setup setup = new DowningActor.Setup(
                     self,
                     config.settings(),
                     new DowningCodec(swim.clusterName()),
-                    new ControlTransport(system, NAME, PATH),
+                    new ControlTransport(system, TRANSPORT_NAME, ACTOR_PATH),
                     cluster,
                     swim,
                     system.dispatchers().lookup(SwimExtension.PORT_DISPATCHER),
-                    external,
+                    externalLease,
                     extension,
-                    this::tell,
+                    this::logAndPublishDecision,
                     isDirect,
-                    decider.isPresent());
-            swim.listen(output -> context.getSelf().tell(new DowningActor.Learned(output)));
+                    dryRunResolver.isPresent());
+            swim.addListener(output -> context.getSelf().tell(new DowningActor.SwimOutputReceived(output)));
             return DowningActor.create(setup);
         });
     }
 
-    private void tell(Decision decision) {
-        log.info(
+    private void logAndPublishDecision(Decision decision) {
+        LOG.info(
                 "{} {} ({}): {}",
-                decider.isEmpty() ? "Downs" : "Would down",
+                dryRunResolver.isEmpty() ? "Downing" : "Would down",
                 decision.victims(),
                 decision.ground(),
-                DecisionText.write(decision));
-        DowningExtension.get(system).decided(decision);
+                DecisionLogFormat.format(decision));
+        DowningExtension.get(system).publishDecision(decision);
     }
 
     /** The lease of the strategy, which is tried under another name first: in a split it is too late to find out that it fails. */
-    private Lease externalLease() {
+    private Lease createExternalLease() {
         Config settings = system.settings().config().getConfig(DowningConfig.ROOT + ".lease-majority");
         String implementation = settings.getString("implementation");
         String name =
                 settings.getString("name").isEmpty() ? system.name() + "-muster-downing" : settings.getString("name");
         String owner = Cluster.get(system).selfAddress().hostPort();
         LeaseProvider leases = LeaseProvider.get(system);
-        selfTest(leases.getLease(name + "-test-" + owner.replaceAll("[^a-zA-Z0-9]", "-"), implementation, owner));
+        verifyAcquireAndRelease(
+                leases.getLease(name + "-test-" + owner.replaceAll("[^a-zA-Z0-9]", "-"), implementation, owner));
         return leases.getLease(name, implementation, owner);
     }
 
-    private static void selfTest(Lease lease) {
+    private static void verifyAcquireAndRelease(Lease lease) {
         try {
             boolean isAcquired =
-                    lease.acquire().toCompletableFuture().get(SELF_TEST_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+                    lease.acquire().toCompletableFuture().get(SELF_TEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             boolean isReleased = isAcquired
-                    && lease.release().toCompletableFuture().get(SELF_TEST_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+                    && lease.release().toCompletableFuture().get(SELF_TEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!isReleased) {
-                throw new IllegalStateException("the lease of muster.downing.lease-majority can not be "
-                        + (isAcquired ? "released" : "acquired"));
+                throw new IllegalStateException("Startup test of the external lease failed: it could not be "
+                        + (isAcquired ? "released" : "acquired")
+                        + ". Check muster.downing.lease-majority and the lease service.");
             }
         } catch (ExecutionException | TimeoutException failure) {
             throw new IllegalStateException(
-                    "the lease of muster.downing.lease-majority does not work: " + failure, failure);
+                    "Startup test of the external lease failed: " + failure
+                            + ". Check muster.downing.lease-majority and the lease service.",
+                    failure);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(
-                    "interrupted while the lease of muster.downing.lease-majority was tried", interrupted);
+                    "Interrupted while testing the external lease of muster.downing.lease-majority", interrupted);
         }
     }
 }

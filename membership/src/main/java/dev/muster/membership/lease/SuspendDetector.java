@@ -9,14 +9,14 @@ final class SuspendDetector {
     private static final long TOLERANCE_NANOS = 100_000_000L;
 
     /** Two clocks can not be read at one instant; if that took longer, they are compared the next time. */
-    private static final long LONGEST_READING_NANOS = 10_000_000L;
+    private static final long MAX_CLOCK_READ_NANOS = 10_000_000L;
 
     private static final long NANOS_PER_MILLI = 1_000_000L;
 
-    private long aheadNanos;
+    private long wallClockOffsetNanos;
 
     SuspendDetector(long monotonicNanos, long wallMillis) {
-        this.aheadNanos = wallMillis * NANOS_PER_MILLI - monotonicNanos;
+        this.wallClockOffsetNanos = wallMillis * NANOS_PER_MILLI - monotonicNanos;
     }
 
     /**
@@ -27,11 +27,11 @@ final class SuspendDetector {
      * @param afterNanos the monotonic clock after that
      */
     boolean wasSuspended(long beforeNanos, long wallMillis, long afterNanos) {
-        if (afterNanos - beforeNanos > LONGEST_READING_NANOS) {
+        if (afterNanos - beforeNanos > MAX_CLOCK_READ_NANOS) {
             return false;
         }
-        long lastNanos = aheadNanos;
-        aheadNanos = wallMillis * NANOS_PER_MILLI - afterNanos;
-        return aheadNanos - lastNanos > TOLERANCE_NANOS;
+        long previousOffsetNanos = wallClockOffsetNanos;
+        wallClockOffsetNanos = wallMillis * NANOS_PER_MILLI - afterNanos;
+        return wallClockOffsetNanos - previousOffsetNanos > TOLERANCE_NANOS;
     }
 }

@@ -11,14 +11,14 @@ import org.slf4j.helpers.MessageFormatter;
 import org.slf4j.spi.LocationAwareLogger;
 
 /**
- * The logger of all of Muster: arguments and failures are written as {@link OneLine} has them, whichever backend and pattern a user brings.
+ * The logger of all of Muster: arguments and failures are written as {@link LogSanitizer} has them, whichever backend and pattern a user brings.
  */
 public final class OneLineLogger extends AbstractLogger {
     private static final long serialVersionUID = 1L;
     /** Whose caller is the one that logs. */
-    private static final String CALLED = AbstractLogger.class.getName();
+    private static final String LOGGER_BOUNDARY_CLASS = AbstractLogger.class.getName();
 
-    private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+    private static final StackWalker STACK_WALKER = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private final transient Logger backend;
 
@@ -34,13 +34,13 @@ public final class OneLineLogger extends AbstractLogger {
 
     /** The logger of an actor, under the name of the class that calls this; for one line, not to be kept. */
     public static Logger of(ActorContext<?> context) {
-        context.setLoggerName(CALLERS.getCallerClass());
+        context.setLoggerName(STACK_WALKER.getCallerClass());
         return new OneLineLogger(context.getLog());
     }
 
     @Override
     protected String getFullyQualifiedCallerName() {
-        return CALLED;
+        return LOGGER_BOUNDARY_CLASS;
     }
 
     @Override
@@ -50,24 +50,25 @@ public final class OneLineLogger extends AbstractLogger {
             String message,
             Object @Nullable [] arguments,
             @Nullable Throwable failure) {
-        Object[] harmless = harmless(arguments);
-        Throwable cause = OneLine.of(failure);
-        if (backend instanceof LocationAwareLogger aware) {
-            aware.log(marker, CALLED, level.toInt(), message, harmless, cause);
+        Object[] sanitized = sanitizeArguments(arguments);
+        Throwable cause = LogSanitizer.sanitize(failure);
+        if (backend instanceof LocationAwareLogger locationAware) {
+            locationAware.log(marker, LOGGER_BOUNDARY_CLASS, level.toInt(), message, sanitized, cause);
         } else {
-            backend.atLevel(level).setCause(cause).log(message, harmless);
+            backend.atLevel(level).setCause(cause).log(message, sanitized);
         }
     }
 
-    private static Object[] harmless(Object @Nullable [] arguments) {
+    private static Object[] sanitizeArguments(Object @Nullable [] arguments) {
         if (arguments == null) {
             return new Object[0];
         }
-        Object[] harmless = new Object[arguments.length];
-        for (int next = 0; next < harmless.length; next++) {
-            harmless[next] = OneLine.of(MessageFormatter.basicArrayFormat("{}", new Object[] {arguments[next]}));
+        Object[] sanitized = new Object[arguments.length];
+        for (int index = 0; index < sanitized.length; index++) {
+            sanitized[index] =
+                    LogSanitizer.sanitize(MessageFormatter.basicArrayFormat("{}", new Object[] {arguments[index]}));
         }
-        return harmless;
+        return sanitized;
     }
 
     @Override

@@ -30,7 +30,7 @@ public final class AccrualDetector {
     private final double outageLevel;
     private final long firstEstimateNanos;
     private boolean isMonitoring;
-    private long lastNanos;
+    private long lastHeartbeatNanos;
 
     /** Has heard nothing yet. */
     public AccrualDetector(AccrualSettings settings) {
@@ -42,20 +42,20 @@ public final class AccrualDetector {
     }
 
     /** A heartbeat arrived. A {@code nowNanos} before the last heartbeat counts as at the same time as that. */
-    public void heartbeat(long nowNanos) {
+    public void recordHeartbeat(long nowNanos) {
         if (!isMonitoring) {
             isMonitoring = true;
             intervals.add(firstEstimateNanos - firstEstimateNanos / 4);
             intervals.add(firstEstimateNanos + firstEstimateNanos / 4);
-            lastNanos = nowNanos;
+            lastHeartbeatNanos = nowNanos;
             return;
         }
-        long interval = nowNanos - lastNanos;
-        if (interval >= 0) {
+        long intervalNanos = nowNanos - lastHeartbeatNanos;
+        if (intervalNanos >= 0) {
             if (phi(nowNanos) < outageLevel) {
-                intervals.add(interval);
+                intervals.add(intervalNanos);
             }
-            lastNanos = nowNanos;
+            lastHeartbeatNanos = nowNanos;
         } else {
             intervals.add(0);
         }
@@ -71,8 +71,9 @@ public final class AccrualDetector {
         if (!isMonitoring) {
             return 0;
         }
-        double silenceMicros = (nowNanos - lastNanos) / 1e3;
-        double deviation = Math.max(minimumDeviationMicros, intervals.deviationMicros());
-        return NormalTail.minusLog10((silenceMicros - acceptablePauseMicros - intervals.meanMicros()) / deviation);
+        double silenceMicros = (nowNanos - lastHeartbeatNanos) / 1e3;
+        double deviationMicros = Math.max(minimumDeviationMicros, intervals.deviationMicros());
+        return NormalTail.minusLog10(
+                (silenceMicros - acceptablePauseMicros - intervals.meanMicros()) / deviationMicros);
     }
 }

@@ -3,7 +3,7 @@ package dev.muster.membership.phi;
 import java.time.Duration;
 
 /**
- * How an {@link AccrualDetector} reads heartbeats. {@link #cluster()} has the defaults.
+ * How an {@link AccrualDetector} reads heartbeats. {@link #pekkoDefaults()} has the defaults.
  *
  * @param window how many intervals are remembered. A longer window errs less often and adapts more slowly. From 2 to
  *     10 000; default 1 000, as in the paper
@@ -19,33 +19,33 @@ import java.time.Duration;
 public record AccrualSettings(
         int window, Duration minimumDeviation, Duration acceptablePause, Duration firstEstimate, double outageLevel) {
     /** The largest window. */
-    public static final int MOST_SAMPLES = 10_000;
+    public static final int MAX_SAMPLES = 10_000;
 
-    private static final Duration LONGEST = Duration.ofHours(1);
-    private static final Duration SHORTEST = Duration.ofNanos(1_000);
+    private static final Duration MAX_DURATION = Duration.ofHours(1);
+    private static final Duration MIN_DURATION = Duration.ofNanos(1_000);
 
     /** Checks every value. */
     public AccrualSettings {
-        if (window < 2 || window > MOST_SAMPLES) {
-            throw new IllegalArgumentException("window must be between 2 and " + MOST_SAMPLES + ", was " + window);
+        if (window < 2 || window > MAX_SAMPLES) {
+            throw new IllegalArgumentException("window must be between 2 and " + MAX_SAMPLES + ", was " + window);
         }
-        requireBetween(SHORTEST, "minimumDeviation", minimumDeviation);
+        requireBetween(MIN_DURATION, "minimumDeviation", minimumDeviation);
         requireBetween(Duration.ZERO, "acceptablePause", acceptablePause);
-        requireBetween(SHORTEST, "firstEstimate", firstEstimate);
+        requireBetween(MIN_DURATION, "firstEstimate", firstEstimate);
         if (!(outageLevel > 0 && outageLevel < Double.POSITIVE_INFINITY)) {
             throw new IllegalArgumentException("outageLevel must be above 0 and finite, was " + outageLevel);
         }
     }
 
     /** The defaults of Pekko Cluster's own detector. */
-    public static AccrualSettings cluster() {
+    public static AccrualSettings pekkoDefaults() {
         return new AccrualSettings(1_000, Duration.ofMillis(100), Duration.ofSeconds(3), Duration.ofSeconds(1), 8);
     }
 
-    private static void requireBetween(Duration least, String name, Duration value) {
-        if (value.compareTo(least) < 0 || value.compareTo(LONGEST) > 0) {
+    private static void requireBetween(Duration min, String name, Duration value) {
+        if (value.compareTo(min) < 0 || value.compareTo(MAX_DURATION) > 0) {
             throw new IllegalArgumentException(
-                    name + " must be between " + least + " and " + LONGEST + ", was " + value);
+                    name + " must be between " + min + " and " + MAX_DURATION + ", was " + value);
         }
     }
 }

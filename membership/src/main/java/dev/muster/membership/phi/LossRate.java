@@ -12,28 +12,28 @@ import dev.muster.membership.wire.Pure;
  */
 @Pure
 public final class LossRate {
-    private static final double PRIOR = 0.01;
+    private static final double INITIAL_PROBABILITY = 0.01;
     private static final double GAIN = 0.01;
-    private static final double LEAST = 0.001;
-    private static final double MOST = 0.5;
+    private static final double MIN_PROBABILITY = 0.001;
+    private static final double MAX_PROBABILITY = 0.5;
 
-    private double average = PRIOR;
+    private double average = INITIAL_PROBABILITY;
 
     /** Starts at 1 %. */
     public LossRate() {}
 
     /** A question was answered. */
-    public void answered() {
+    public void recordAck() {
         average -= GAIN * average;
     }
 
     /** A question got no answer, from a peer that has shown since that it was alive then. */
-    public void lost() {
+    public void recordLoss() {
         average += GAIN * (1 - average);
     }
 
     /** The probability of loss, 0.001 to 0.5. */
     public double probability() {
-        return Math.max(LEAST, Math.min(MOST, average));
+        return Math.max(MIN_PROBABILITY, Math.min(MAX_PROBABILITY, average));
     }
 }

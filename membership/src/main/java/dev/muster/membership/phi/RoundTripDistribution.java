@@ -7,7 +7,8 @@ package dev.muster.membership.phi;
  * @param logDeviation the standard deviation of the logarithm; above 0 and finite
  */
 public record RoundTripDistribution(double logMedian, double logDeviation) {
-    private static final RoundTripDistribution UNKNOWN = new RoundTripDistribution(StrictMath.log(10_000_000), 1.5);
+    private static final RoundTripDistribution INITIAL_ESTIMATE =
+            new RoundTripDistribution(StrictMath.log(10_000_000), 1.5);
 
     /** Checks both arguments. */
     public RoundTripDistribution {
@@ -20,12 +21,12 @@ public record RoundTripDistribution(double logMedian, double logDeviation) {
     }
 
     /** What is assumed before anything is measured: a median of 10 ms, and 1 in 100 longer than 330 ms. */
-    public static RoundTripDistribution unknown() {
-        return UNKNOWN;
+    public static RoundTripDistribution initialEstimate() {
+        return INITIAL_ESTIMATE;
     }
 
     /** The probability that a round trip takes longer than {@code nanos}: 1 for 0 or less, falling towards 0. */
-    public double probabilityLonger(long nanos) {
+    public double probabilityLongerThan(long nanos) {
         return nanos <= 0 ? 1 : NormalTail.probability((StrictMath.log((double) nanos) - logMedian) / logDeviation);
     }
 }

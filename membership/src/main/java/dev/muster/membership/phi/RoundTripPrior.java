@@ -12,15 +12,15 @@ import java.util.OptionalLong;
 @Pure
 public final class RoundTripPrior {
     private static final int WINDOW = 1_000;
-    private static final int FIRST_CAPACITY = 32;
+    private static final int INITIAL_CAPACITY = 32;
     private static final int BUCKETS = 232;
     private static final int BUCKETS_PER_OCTAVE_BITS = 3;
-    private static final int FEWEST_FOR_A_FIT = 20;
+    private static final int MIN_SAMPLES_FOR_FIT = 20;
 
-    private final short[] counts = new short[BUCKETS];
-    private byte[] buckets = new byte[FIRST_CAPACITY];
+    private final short[] bucketCounts = new short[BUCKETS];
+    private byte[] sampleBuckets = new byte[INITIAL_CAPACITY];
     private int count;
-    private int next;
+    private int nextIndex;
 
     /** Knows nothing. */
     public RoundTripPrior() {}
@@ -31,58 +31,58 @@ public final class RoundTripPrior {
      * @throws IllegalArgumentException if {@code roundTripNanos} is negative
      */
     public void record(long roundTripNanos) {
-        int bucket = bucket(RoundTrips.micros(roundTripNanos));
-        if (count == buckets.length && count < WINDOW) {
-            buckets = Arrays.copyOf(buckets, Math.min(WINDOW, 2 * count));
+        int bucket = bucketOf(RoundTripEstimator.toMicros(roundTripNanos));
+        if (count == sampleBuckets.length && count < WINDOW) {
+            sampleBuckets = Arrays.copyOf(sampleBuckets, Math.min(WINDOW, 2 * count));
         }
         if (count == WINDOW) {
-            counts[buckets[next] & 0xFF]--;
+            bucketCounts[sampleBuckets[nextIndex] & 0xFF]--;
         } else {
             count++;
         }
-        buckets[next] = (byte) bucket;
-        counts[bucket]++;
-        next = (next + 1) % WINDOW;
+        sampleBuckets[nextIndex] = (byte) bucket;
+        bucketCounts[bucket]++;
+        nextIndex = (nextIndex + 1) % WINDOW;
     }
 
     /** How many samples the window holds, 0 to 1 000. */
-    public int count() {
+    public int sampleCount() {
         return count;
     }
 
     /** The 99th percentile by nearest rank, rounded up to its bucket's end, in nanoseconds; empty before the first. */
-    public OptionalLong percentileNanos() {
+    public OptionalLong p99Nanos() {
         int above = count - (99 * count + 99) / 100;
         for (int bucket = BUCKETS - 1; bucket >= 0; bucket--) {
-            above -= counts[bucket];
+            above -= bucketCounts[bucket];
             if (above < 0) {
-                return OptionalLong.of(1_000L * lastMicros(bucket));
+                return OptionalLong.of(1_000L * upperBoundMicros(bucket));
             }
         }
         return OptionalLong.empty();
     }
 
-    /** A log-normal fit to the window; {@link RoundTripDistribution#unknown()} below 20 samples. */
+    /** A log-normal fit to the window; {@link RoundTripDistribution#initialEstimate()} below 20 samples. */
     public RoundTripDistribution distribution() {
-        if (count < FEWEST_FOR_A_FIT) {
-            return RoundTripDistribution.unknown();
+        if (count < MIN_SAMPLES_FOR_FIT) {
+            return RoundTripDistribution.initialEstimate();
         }
         LogMoments moments = new LogMoments();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {
-            if (counts[bucket] > 0) {
-                moments.add(1_000L * lastMicros(bucket), counts[bucket]);
+            if (bucketCounts[bucket] > 0) {
+                moments.add(1_000L * upperBoundMicros(bucket), bucketCounts[bucket]);
             }
         }
-        return moments.fit();
+        return moments.fitLogNormal();
     }
 
     /** Below 16 µs each microsecond has its bucket; above, the leading bit and the three after it tell the bucket. */
-    private static int bucket(int micros) {
+    private static int bucketOf(int micros) {
         int shift = Math.max(0, Integer.SIZE - 1 - BUCKETS_PER_OCTAVE_BITS - Integer.numberOfLeadingZeros(micros));
         return (shift << BUCKETS_PER_OCTAVE_BITS) + (micros >>> shift);
     }
 
-    private static long lastMicros(int bucket) {
+    private static long upperBoundMicros(int bucket) {
         int shift = Math.max(0, (bucket >>> BUCKETS_PER_OCTAVE_BITS) - 1);
         long leading = bucket - ((long) shift << BUCKETS_PER_OCTAVE_BITS);
         return ((leading + 1) << shift) - 1;

@@ -20,21 +20,21 @@ import java.util.Arrays;
  * w = 1 / (1 + local health) at the time it is asked (Lifeguard, Dadgar et al. 2018, LHA-Probe), as a slow node sees
  * everyone silent.
  *
- * <p>At most {@value #WINDOW} bursts are kept. To make room the oldest is taken for overdue, which it is but for a peer
- * whose round trip takes as many timeouts; once {@value #WINDOW} such are summed up, further questions are ignored. So
+ * <p>At most {@value #MAX_BURSTS} bursts are kept. To make room the oldest is taken for overdue, which it is but for a peer
+ * whose round trip takes as many timeouts; once {@value #MAX_BURSTS} such are summed up, further questions are ignored. So
  * the level is 0 after an answer, grows with time and with each question for an unchanged F and ε, and never exceeds
- * {@code 2 * }{@value #WINDOW}{@code  * -log10(ε)}. Not thread safe.
+ * {@code 2 * }{@value #MAX_BURSTS}{@code  * -log10(ε)}. Not thread safe.
  */
 @Pure
 public final class SuspicionLevel {
-    private static final int WINDOW = 16;
-    private static final int FIRST_CAPACITY = 2;
+    private static final int MAX_BURSTS = 16;
+    private static final int INITIAL_CAPACITY = 2;
     private static final long[] NO_TIMES = {};
     private static final float[] NO_WEIGHTS = {};
 
-    private long[] askedNanos = NO_TIMES;
+    private long[] burstStartNanos = NO_TIMES;
     private float[] weights = NO_WEIGHTS;
-    private int open;
+    private int burstCount;
     private float overdueWeight;
 
     /** Nothing was asked: level 0. */
@@ -49,30 +49,30 @@ public final class SuspicionLevel {
      *     one adds nothing
      * @throws IllegalArgumentException if an argument is out of range; nothing has changed then
      */
-    public void asked(long nowNanos, int localHealth, long retransmissionNanos) {
+    public void recordPing(long nowNanos, int localHealth, long retransmissionNanos) {
         if (localHealth < 0) {
             throw new IllegalArgumentException("localHealth must be 0 or more, was " + localHealth);
         }
         if (retransmissionNanos < 0) {
             throw new IllegalArgumentException("retransmissionNanos must be 0 or more, was " + retransmissionNanos);
         }
-        boolean isOfTheLastBurst = open > 0 && nowNanos - askedNanos[open - 1] <= retransmissionNanos;
-        if (!isOfTheLastBurst && hasRoom()) {
-            askedNanos[open] = nowNanos;
-            weights[open] = 1f / (1 + localHealth);
-            open++;
+        boolean isInLastBurst = burstCount > 0 && nowNanos - burstStartNanos[burstCount - 1] <= retransmissionNanos;
+        if (!isInLastBurst && tryMakeRoom()) {
+            burstStartNanos[burstCount] = nowNanos;
+            weights[burstCount] = 1f / (1 + localHealth);
+            burstCount++;
         }
     }
 
     /** The peer gave a sign of life: level 0. An answer to any question answers all of them. */
-    public void answered() {
-        open = 0;
+    public void reset() {
+        burstCount = 0;
         overdueWeight = 0;
     }
 
-    /** How many bursts of questions are kept without an answer, 0 to {@value #WINDOW}. */
-    public int openBursts() {
-        return open;
+    /** How many bursts of questions are kept without an answer, 0 to {@value #MAX_BURSTS}. */
+    public int unansweredBurstCount() {
+        return burstCount;
     }
 
     /**
@@ -88,29 +88,29 @@ public final class SuspicionLevel {
             throw new IllegalArgumentException("lossProbability must be above 0 and at most 1, was " + lossProbability);
         }
         double level = overdueWeight * -StrictMath.log10(lossProbability);
-        for (int index = 0; index < open; index++) {
-            double late = distribution.probabilityLonger(nowNanos - askedNanos[index]);
-            level += weights[index] * -StrictMath.log10(lossProbability + (1 - lossProbability) * late);
+        for (int index = 0; index < burstCount; index++) {
+            double lateProbability = distribution.probabilityLongerThan(nowNanos - burstStartNanos[index]);
+            level += weights[index] * -StrictMath.log10(lossProbability + (1 - lossProbability) * lateProbability);
         }
         return Math.max(0, level);
     }
 
-    private boolean hasRoom() {
-        if (open < WINDOW) {
-            if (open == askedNanos.length) {
-                int capacity = Math.max(FIRST_CAPACITY, 2 * open);
-                askedNanos = Arrays.copyOf(askedNanos, capacity);
+    private boolean tryMakeRoom() {
+        if (burstCount < MAX_BURSTS) {
+            if (burstCount == burstStartNanos.length) {
+                int capacity = Math.max(INITIAL_CAPACITY, 2 * burstCount);
+                burstStartNanos = Arrays.copyOf(burstStartNanos, capacity);
                 weights = Arrays.copyOf(weights, capacity);
             }
             return true;
         }
-        if (overdueWeight + weights[0] > WINDOW) {
+        if (overdueWeight + weights[0] > MAX_BURSTS) {
             return false;
         }
         overdueWeight += weights[0];
-        open--;
-        System.arraycopy(askedNanos, 1, askedNanos, 0, open);
-        System.arraycopy(weights, 1, weights, 0, open);
+        burstCount--;
+        System.arraycopy(burstStartNanos, 1, burstStartNanos, 0, burstCount);
+        System.arraycopy(weights, 1, weights, 0, burstCount);
         return true;
     }
 }

@@ -6,61 +6,63 @@ package dev.muster.membership.swim;
  * time to refute once it hears again.
  */
 final class LiveClock {
-    private final long longestGapNanos;
+    private final long maxSilenceNanos;
     private long liveNanos;
-    private long heardNanos;
+    private long lastPacketNanos;
     private long stalledNanos;
-    private long heard;
+    private long packetCount;
 
-    LiveClock(long longestGapNanos, long nowNanos) {
-        this.longestGapNanos = longestGapNanos;
-        this.heardNanos = nowNanos;
+    LiveClock(long maxSilenceNanos, long nowNanos) {
+        this.maxSilenceNanos = maxSilenceNanos;
+        this.lastPacketNanos = nowNanos;
     }
 
     /** Another node was heard. */
-    void heard(long nowNanos) {
-        liveNanos = at(nowNanos);
-        heardNanos = nowNanos;
+    void recordPacket(long nowNanos) {
+        liveNanos = liveTimeNanos(nowNanos);
+        lastPacketNanos = nowNanos;
         stalledNanos = 0;
-        heard++;
+        packetCount++;
     }
 
-    /** This node did not run for the last {@code nanos}. */
-    void stalled(long nanos) {
-        stalledNanos += nanos;
+    /** This node did not run for the last {@code durationNanos}. */
+    void recordStall(long durationNanos) {
+        stalledNanos += durationNanos;
     }
 
     /** Live time now. */
-    long at(long nowNanos) {
-        return liveNanos + Math.min(silentNanos(nowNanos), longestGapNanos);
+    long liveTimeNanos(long nowNanos) {
+        return liveNanos + Math.min(silenceNanos(nowNanos), maxSilenceNanos);
     }
 
     /** How long nobody was heard while this node ran. */
-    long silentNanos(long nowNanos) {
-        return Math.max(0, nowNanos - heardNanos - stalledNanos);
+    long silenceNanos(long nowNanos) {
+        return Math.max(0, nowNanos - lastPacketNanos - stalledNanos);
     }
 
     /** How often another node was heard. */
-    long heardCount() {
-        return heard;
+    long packetCount() {
+        return packetCount;
     }
 
-    /** How long until live time is {@code liveNanosWanted}; {@code Long.MAX_VALUE} when it will not be without hearing. */
-    long remaining(long nowNanos, long liveNanosWanted) {
-        long missing = liveNanosWanted - at(nowNanos);
-        return missing <= Math.max(0, longestGapNanos - silentNanos(nowNanos)) ? Math.max(0, missing) : Long.MAX_VALUE;
+    /** How long until live time is {@code targetLiveNanos}; {@code Long.MAX_VALUE} when it will not be without hearing. */
+    long nanosUntil(long nowNanos, long targetLiveNanos) {
+        long remainingNanos = targetLiveNanos - liveTimeNanos(nowNanos);
+        return remainingNanos <= Math.max(0, maxSilenceNanos - silenceNanos(nowNanos))
+                ? Math.max(0, remainingNanos)
+                : Long.MAX_VALUE;
     }
 
     /** Comparison of instants on a clock that may wrap, so by subtraction. */
     static final class Instants {
         private Instants() {}
 
-        static long earlier(long one, long other) {
-            return one - other <= 0 ? one : other;
+        static long earlier(long first, long second) {
+            return first - second <= 0 ? first : second;
         }
 
-        static long later(long one, long other) {
-            return one - other >= 0 ? one : other;
+        static long later(long first, long second) {
+            return first - second >= 0 ? first : second;
         }
     }
 }

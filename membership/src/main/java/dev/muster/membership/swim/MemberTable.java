@@ -19,24 +19,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberTable {
     /** The most tombstones of nodes that were known here; beyond it the oldest is dropped. */
-    static final int MOST_TOMBSTONES = 16_384;
+    static final int MAX_TOMBSTONES = 16_384;
     /** The most tombstones of nodes that were only heard of; they do not push out the others. */
-    static final int MOST_HEARSAY = 1_024;
+    static final int MAX_UNVERIFIED_TOMBSTONES = 1_024;
     /** The most nodes; beyond it new ones are turned away. */
-    static final int MOST_MEMBERS = 65_536;
+    static final int MAX_MEMBERS = 65_536;
 
-    private record Tombstone(Fact fact, long buriedNanos) {}
+    private record Tombstone(MemberState memberState, long createdNanos) {}
 
-    private static final int FIRST_CAPACITY = 16;
-    private static final int NOWHERE = -1;
+    private static final int INITIAL_CAPACITY = 16;
+    private static final int EMPTY_SLOT = -1;
 
-    private final int[] sums = new int[PacketCodec.BUCKETS];
+    private final int[] bucketChecksums = new int[PacketCodec.BUCKETS];
     private final Map<NodeId, Tombstone> tombstones = new LinkedHashMap<>();
-    private final Map<NodeId, Tombstone> hearsay = new LinkedHashMap<>();
-    private @Nullable Fact[] facts = new Fact[FIRST_CAPACITY];
-    private int[] index = emptyIndex(FIRST_CAPACITY);
+    private final Map<NodeId, Tombstone> unverifiedTombstones = new LinkedHashMap<>();
+    private @Nullable MemberState[] states = new MemberState[INITIAL_CAPACITY];
+    private int[] index = emptyIndex(INITIAL_CAPACITY);
     private int size;
-    private int reachable;
+    private int reachableCount;
     private long digest;
 
     int size() {
@@ -44,99 +44,100 @@ final class MemberTable {
     }
 
     /** How many of them are alive or suspect. */
-    int reachable() {
-        return reachable;
+    int reachableCount() {
+        return reachableCount;
     }
 
-    private Fact get(int position) {
-        return Objects.requireNonNull(facts[position]);
+    private MemberState get(int position) {
+        return Objects.requireNonNull(states[position]);
     }
 
     /** What is known of whichever run is held at the address of {@code node}. */
     @Nullable
-    Fact at(NodeId node) {
+    MemberState findByAddress(NodeId node) {
         int slot = slotOf(node);
-        return index[slot] == NOWHERE ? null : get(index[slot]);
+        return index[slot] == EMPTY_SLOT ? null : get(index[slot]);
     }
 
     /** What is known of this very run. */
     @Nullable
-    Fact find(NodeId node) {
-        Fact held = at(node);
-        return held != null && held.node().equals(node) ? held : null;
+    MemberState find(NodeId node) {
+        MemberState current = findByAddress(node);
+        return current != null && current.node().equals(node) ? current : null;
     }
 
     /** Adds the fact, or replaces the one about the same address. */
-    void put(Fact fact) {
-        int slot = slotOf(fact.node());
-        if (index[slot] == NOWHERE) {
+    void put(MemberState memberState) {
+        int slot = slotOf(memberState.node());
+        if (index[slot] == EMPTY_SLOT) {
             if (size * 2 >= index.length) {
                 grow();
-                slot = slotOf(fact.node());
+                slot = slotOf(memberState.node());
             }
             index[slot] = size;
-            facts[size++] = fact;
+            states[size++] = memberState;
         } else {
-            count(get(index[slot]), -1);
-            facts[index[slot]] = fact;
+            updateAggregates(get(index[slot]), -1);
+            states[index[slot]] = memberState;
         }
-        count(fact, 1);
+        updateAggregates(memberState, 1);
     }
 
     /** Takes out what is held at the address of {@code node}. */
     void remove(NodeId node) {
         int slot = slotOf(node);
         int position = index[slot];
-        if (position == NOWHERE) {
+        if (position == EMPTY_SLOT) {
             return;
         }
-        count(get(position), -1);
-        free(slot);
+        updateAggregates(get(position), -1);
+        freeSlot(slot);
         int last = --size;
         if (position != last) {
-            Fact moved = get(last);
-            facts[position] = moved;
+            MemberState moved = get(last);
+            states[position] = moved;
             index[slotOf(moved.node())] = position;
         }
-        facts[last] = null;
+        states[last] = null;
     }
 
     /** The proof that a run is gone. */
     @Nullable
-    Fact tombstone(NodeId node) {
-        Tombstone found = tombstones.getOrDefault(node, hearsay.get(node));
-        return found == null ? null : found.fact();
+    MemberState findTombstone(NodeId node) {
+        Tombstone found = tombstones.getOrDefault(node, unverifiedTombstones.get(node));
+        return found == null ? null : found.memberState();
     }
 
     /** How many nodes are remembered as gone. */
-    int tombstones() {
-        return tombstones.size() + hearsay.size();
+    int tombstoneCount() {
+        return tombstones.size() + unverifiedTombstones.size();
     }
 
     /** Remembers a node that was known here, or has been proven to be gone. */
-    void bury(Fact gone, long nowNanos) {
-        hearsay.remove(gone.node());
-        put(tombstones, gone, nowNanos, MOST_TOMBSTONES);
+    void addTombstone(MemberState finalState, long nowNanos) {
+        unverifiedTombstones.remove(finalState.node());
+        putBounded(tombstones, finalState, nowNanos, MAX_TOMBSTONES);
     }
 
     /** Remembers that others hold a node for gone that was never known here. */
-    void buryHearsay(Fact gone, long nowNanos) {
-        put(hearsay, gone, nowNanos, MOST_HEARSAY);
+    void addUnverifiedTombstone(MemberState finalState, long nowNanos) {
+        putBounded(unverifiedTombstones, finalState, nowNanos, MAX_UNVERIFIED_TOMBSTONES);
     }
 
-    private static void put(Map<NodeId, Tombstone> graves, Fact gone, long nowNanos, int most) {
-        graves.put(gone.node(), new Tombstone(gone, nowNanos));
-        if (graves.size() > most) {
-            Iterator<NodeId> oldest = graves.keySet().iterator();
+    private static void putBounded(
+            Map<NodeId, Tombstone> tombstoneMap, MemberState finalState, long nowNanos, int maxSize) {
+        tombstoneMap.put(finalState.node(), new Tombstone(finalState, nowNanos));
+        if (tombstoneMap.size() > maxSize) {
+            Iterator<NodeId> oldest = tombstoneMap.keySet().iterator();
             oldest.next();
             oldest.remove();
         }
     }
 
-    /** Drops the tombstones that are older than {@code lifeNanos}. */
-    void decay(long nowNanos, long lifeNanos) {
-        tombstones.values().removeIf(tombstone -> nowNanos - tombstone.buriedNanos() > lifeNanos);
-        hearsay.values().removeIf(tombstone -> nowNanos - tombstone.buriedNanos() > lifeNanos);
+    /** Drops the tombstones that are older than {@code maxAgeNanos}. */
+    void expireTombstones(long nowNanos, long maxAgeNanos) {
+        tombstones.values().removeIf(tombstone -> nowNanos - tombstone.createdNanos() > maxAgeNanos);
+        unverifiedTombstones.values().removeIf(tombstone -> nowNanos - tombstone.createdNanos() > maxAgeNanos);
     }
 
     /** A sum over all facts that are alive or suspect, in which order plays no part. */
@@ -145,25 +146,25 @@ final class MemberTable {
     }
 
     /** The same for one bucket. */
-    int sum(int bucket) {
-        return sums[bucket];
+    int bucketChecksum(int bucket) {
+        return bucketChecksums[bucket];
     }
 
-    void forEachIn(Predicate<Fact> wanted, Consumer<Fact> action) {
+    void forEachMatching(Predicate<MemberState> filter, Consumer<MemberState> action) {
         for (int position = 0; position < size; position++) {
-            if (wanted.test(get(position))) {
+            if (filter.test(get(position))) {
                 action.accept(get(position));
             }
         }
     }
 
-    /** Up to {@code count} different nodes that {@code fits}, each with equal chance. */
-    List<Fact> pick(int count, RandomGenerator random, Predicate<Fact> fits) {
-        List<Fact> picked = new ArrayList<>(count);
+    /** Up to {@code count} different nodes that {@code filter}, each with equal chance. */
+    List<MemberState> pickRandom(int count, RandomGenerator random, Predicate<MemberState> filter) {
+        List<MemberState> picked = new ArrayList<>(count);
         if (size > 8 * count) {
             for (int tries = 0; tries < 4 * count && picked.size() < count; tries++) {
-                Fact candidate = get(random.nextInt(size));
-                if (fits.test(candidate) && !picked.contains(candidate)) {
+                MemberState candidate = get(random.nextInt(size));
+                if (filter.test(candidate) && !picked.contains(candidate)) {
                     picked.add(candidate);
                 }
             }
@@ -172,48 +173,51 @@ final class MemberTable {
             }
             picked.clear();
         }
-        return pickFromAll(count, random, fits);
+        return pickRandomByFullScan(count, random, filter);
     }
 
-    private List<Fact> pickFromAll(int count, RandomGenerator random, Predicate<Fact> fits) {
-        List<Fact> candidates = new ArrayList<>();
-        forEachIn(fits, candidates::add);
-        int take = Math.min(count, candidates.size());
-        for (int done = 0; done < take; done++) {
-            int other = done + random.nextInt(candidates.size() - done);
-            Fact chosen = candidates.get(other);
-            candidates.set(other, candidates.get(done));
-            candidates.set(done, chosen);
+    private List<MemberState> pickRandomByFullScan(int count, RandomGenerator random, Predicate<MemberState> filter) {
+        List<MemberState> candidates = new ArrayList<>();
+        forEachMatching(filter, candidates::add);
+        int pickCount = Math.min(count, candidates.size());
+        for (int picked = 0; picked < pickCount; picked++) {
+            int other = picked + random.nextInt(candidates.size() - picked);
+            MemberState chosen = candidates.get(other);
+            candidates.set(other, candidates.get(picked));
+            candidates.set(picked, chosen);
         }
-        return candidates.subList(0, take);
+        return candidates.subList(0, pickCount);
     }
 
     /** The part of a digest that a fact is. What is unreachable or gone is no part: others may never have known it. */
-    static long hash(Fact fact) {
-        if (fact.status().compareTo(Status.SUSPECT) > 0) {
+    static long hash(MemberState memberState) {
+        if (memberState.status().compareTo(Status.SUSPECT) > 0) {
             return 0;
         }
-        long state = fact.incarnation() << 2 | (long) fact.status().code() << 1 | (fact.isLeaving() ? 1 : 0);
-        return Mixing.mixed(fact.node().uid()
-                ^ Mixing.mixed(state + 0x9E3779B97F4A7C15L * fact.metadata().version()));
+        long packedState = memberState.incarnation() << 2
+                | (long) memberState.status().code() << 1
+                | (memberState.isLeaving() ? 1 : 0);
+        return SplitMix64.mix(memberState.node().uid()
+                ^ SplitMix64.mix(packedState
+                        + 0x9E3779B97F4A7C15L * memberState.metadata().version()));
     }
 
     static int bucketOf(NodeId node) {
-        return (int) Mixing.mixed(node.uid()) & (PacketCodec.BUCKETS - 1);
+        return (int) SplitMix64.mix(node.uid()) & (PacketCodec.BUCKETS - 1);
     }
 
-    private void count(Fact fact, int sign) {
-        long hash = hash(fact);
+    private void updateAggregates(MemberState memberState, int sign) {
+        long hash = hash(memberState);
         digest += sign * hash;
-        sums[bucketOf(fact.node())] += sign * (int) hash;
-        if (fact.status().compareTo(Status.SUSPECT) <= 0) {
-            reachable += sign;
+        bucketChecksums[bucketOf(memberState.node())] += sign * (int) hash;
+        if (memberState.status().compareTo(Status.SUSPECT) <= 0) {
+            reachableCount += sign;
         }
     }
 
     private void grow() {
-        facts = Arrays.copyOf(facts, facts.length * 2);
-        index = emptyIndex(facts.length);
+        states = Arrays.copyOf(states, states.length * 2);
+        index = emptyIndex(states.length);
         for (int position = 0; position < size; position++) {
             index[slotOf(get(position).node())] = position;
         }
@@ -222,48 +226,48 @@ final class MemberTable {
     /** Where the address is, or would be put: linear probing. */
     private int slotOf(NodeId node) {
         int mask = index.length - 1;
-        int slot = startOf(node, mask);
-        while (index[slot] != NOWHERE && !isSameAddress(get(index[slot]).node(), node)) {
+        int slot = homeSlotOf(node, mask);
+        while (index[slot] != EMPTY_SLOT && !isSameAddress(get(index[slot]).node(), node)) {
             slot = (slot + 1) & mask;
         }
         return slot;
     }
 
     /** Empties a slot and moves back what linear probing had put behind it (Knuth, TAOCP 3, 6.4, algorithm R). */
-    private void free(int slot) {
+    private void freeSlot(int slot) {
         int mask = index.length - 1;
         int hole = slot;
         int next = (hole + 1) & mask;
-        while (index[next] != NOWHERE) {
-            int start = startOf(get(index[next]).node(), mask);
+        while (index[next] != EMPTY_SLOT) {
+            int start = homeSlotOf(get(index[next]).node(), mask);
             if (((next - start) & mask) >= ((next - hole) & mask)) {
                 index[hole] = index[next];
                 hole = next;
             }
             next = (next + 1) & mask;
         }
-        index[hole] = NOWHERE;
+        index[hole] = EMPTY_SLOT;
     }
 
-    private static int startOf(NodeId node, int mask) {
-        return (int) Mixing.mixed(node.host().hashCode() * 65_537L + node.port()) & mask;
+    private static int homeSlotOf(NodeId node, int mask) {
+        return (int) SplitMix64.mix(node.host().hashCode() * 65_537L + node.port()) & mask;
     }
 
-    static boolean isSameAddress(NodeId one, NodeId other) {
-        return one.port() == other.port() && one.host().equals(other.host());
+    static boolean isSameAddress(NodeId first, NodeId second) {
+        return first.port() == second.port() && first.host().equals(second.host());
     }
 
     private static int[] emptyIndex(int members) {
         int[] slots = new int[members * 2];
-        Arrays.fill(slots, NOWHERE);
+        Arrays.fill(slots, EMPTY_SLOT);
         return slots;
     }
 
     /** The finalizer of SplitMix64 (Steele, Lea, Flood, OOPSLA 2014): every bit of the input changes half of the output. */
-    static final class Mixing {
-        private Mixing() {}
+    static final class SplitMix64 {
+        private SplitMix64() {}
 
-        static long mixed(long value) {
+        static long mix(long value) {
             long once = (value ^ (value >>> 30)) * 0xBF58476D1CE4E5B9L;
             long twice = (once ^ (once >>> 27)) * 0x94D049BB133111EBL;
             return twice ^ (twice >>> 31);

@@ -20,7 +20,7 @@ import org.apache.pekko.cluster.UniqueAddress;
  */
 public final class MembershipView {
     /** How roles begin that parts of Muster have for each other. They are nobody's business else: neither {@link Member} nor decisions name them. */
-    public static final String OWN_ROLES = "muster:";
+    public static final String INTERNAL_ROLE_PREFIX = "muster:";
 
     private final Member joiningSelf;
     private volatile List<Member> members = List.of();
@@ -32,8 +32,9 @@ public final class MembershipView {
     /** An empty view of the cluster that {@code system} belongs to. */
     public static MembershipView of(ActorSystem<?> system) {
         Cluster cluster = Cluster.get(system);
-        SortedSet<String> roles = rolesAmong(cluster.getSelfRoles());
-        return new MembershipView(new Member(nodeOf(cluster.selfUniqueAddress()), Member.Status.JOINING, roles, true));
+        SortedSet<String> roles = applicationRoles(cluster.getSelfRoles());
+        return new MembershipView(
+                new Member(toNodeId(cluster.selfUniqueAddress()), Member.Status.JOINING, roles, true));
     }
 
     /** This node as a member, or as one that is about to join. */
@@ -48,15 +49,15 @@ public final class MembershipView {
 
     /** Replaces what is known of one node. */
     public void put(Member changed) {
-        List<Member> next = without(changed.node());
-        next.add(changed);
-        next.sort((left, right) -> left.node().compareTo(right.node()));
-        members = List.copyOf(next);
+        List<Member> updated = copyWithout(changed.node());
+        updated.add(changed);
+        updated.sort((left, right) -> left.node().compareTo(right.node()));
+        members = List.copyOf(updated);
     }
 
     /** Forgets one node. */
     public void remove(NodeId node) {
-        members = List.copyOf(without(node));
+        members = List.copyOf(copyWithout(node));
     }
 
     /** What is known of {@code node}. */
@@ -69,27 +70,27 @@ public final class MembershipView {
         return find(node).map(Member::isReachable).orElse(true);
     }
 
-    private List<Member> without(NodeId node) {
+    private List<Member> copyWithout(NodeId node) {
         List<Member> kept = new ArrayList<>(members);
         kept.removeIf(member -> member.node().equals(node));
         return kept;
     }
 
     /** Pekko's member as ours. */
-    public static Member memberOf(org.apache.pekko.cluster.Member member, boolean isReachable) {
-        SortedSet<String> roles = rolesAmong(member.getRoles());
-        return new Member(nodeOf(member.uniqueAddress()), statusOf(member.status()), roles, isReachable);
+    public static Member toMember(org.apache.pekko.cluster.Member member, boolean isReachable) {
+        SortedSet<String> roles = applicationRoles(member.getRoles());
+        return new Member(toNodeId(member.uniqueAddress()), toStatus(member.status()), roles, isReachable);
     }
 
     /** What a member was started for: {@code roles} without those that parts of Muster have for each other. */
-    public static SortedSet<String> rolesAmong(Collection<String> roles) {
+    public static SortedSet<String> applicationRoles(Collection<String> roles) {
         return roles.stream()
-                .filter(role -> !role.startsWith(OWN_ROLES))
+                .filter(role -> !role.startsWith(INTERNAL_ROLE_PREFIX))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Pekko's unique address as our node. */
-    public static NodeId nodeOf(UniqueAddress address) {
+    public static NodeId toNodeId(UniqueAddress address) {
         return new NodeId(
                 address.address().getHost().orElseThrow(),
                 address.address().getPort().orElseThrow(),
@@ -97,8 +98,8 @@ public final class MembershipView {
     }
 
     /** The same of Artery's. */
-    public static NodeId nodeOf(org.apache.pekko.remote.UniqueAddress address) {
-        return nodeOf(new UniqueAddress(address.address(), address.uid()));
+    public static NodeId toNodeId(org.apache.pekko.remote.UniqueAddress address) {
+        return toNodeId(new UniqueAddress(address.address(), address.uid()));
     }
 
     /** Whether a member of that status is up: it stays so while the whole cluster prepares for its shutdown. */
@@ -108,7 +109,7 @@ public final class MembershipView {
                 || status.equals(MemberStatus.shutDown());
     }
 
-    private static Member.Status statusOf(MemberStatus status) {
+    private static Member.Status toStatus(MemberStatus status) {
         if (isUp(status)) {
             return Member.Status.UP;
         }

@@ -1,11 +1,11 @@
 package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.MemberTable.Mixing;
-import dev.muster.membership.swim.Message.Belief;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
+import dev.muster.membership.swim.MemberTable.SplitMix64;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -25,45 +25,45 @@ import java.util.Optional;
 @Pure
 public final class PacketCodec {
     /** The most bytes of a frame that is read; a longer one is refused unread. */
-    public static final int MOST_FRAME_BYTES = 48 * 1024;
+    public static final int MAX_FRAME_BYTES = 48 * 1024;
     /** The most facts in one packet, be it as gossip or as content. */
-    public static final int MOST_FACTS = 64;
+    public static final int MAX_STATES_PER_LIST = 64;
     /** The number of buckets that a summary has. */
     public static final int BUCKETS = 256;
 
     private static final int VERSION = 1;
-    private static final int MOST_FACT_BYTES = 1_024;
-    private static final int LEAST_FACT_BYTES = 14;
+    private static final int MAX_STATE_BYTES = 1_024;
+    private static final int MIN_STATE_BYTES = 14;
     /** The most that is read; what is plausible is less, and the machine's business. */
-    static final long MOST_INCARNATION = 1L << 62;
+    static final long MAX_INCARNATION = 1L << 62;
 
-    private static final int LABEL_AT = 1;
+    private static final int CLUSTER_HASH_OFFSET = 1;
 
-    private final long label;
+    private final long clusterHash;
 
     /** A codec for the nodes of one cluster; frames of other clusters are refused. */
     public PacketCodec(String clusterName) {
-        this.label = labelOf(clusterName);
+        this.clusterHash = hashClusterName(clusterName);
     }
 
     /** Whether a frame is from a node of the same cluster name; false for what is no frame at all. */
-    public boolean isOurs(byte[] frame) {
-        if (frame.length < LABEL_AT + Long.BYTES) {
+    public boolean isFromSameCluster(byte[] frame) {
+        if (frame.length < CLUSTER_HASH_OFFSET + Long.BYTES) {
             return false;
         }
-        long found = 0;
-        for (int index = LABEL_AT; index < LABEL_AT + Long.BYTES; index++) {
-            found = found << 8 | (frame[index] & 0xFF);
+        long frameHash = 0;
+        for (int index = CLUSTER_HASH_OFFSET; index < CLUSTER_HASH_OFFSET + Long.BYTES; index++) {
+            frameHash = frameHash << 8 | (frame[index] & 0xFF);
         }
-        return found == label;
+        return frameHash == clusterHash;
     }
 
     /** The packet as bytes. */
     public byte[] encode(Packet packet) {
-        FrameWriter frame = new FrameWriter(VERSION).fixed64(label);
-        frame.node(packet.from());
-        frame.varint(packet.incarnation());
-        writeFacts(frame, packet.gossip());
+        FrameWriter frame = new FrameWriter(VERSION).writeFixed64(clusterHash);
+        frame.writeNode(packet.from());
+        frame.writeVarint(packet.incarnation());
+        writeStates(frame, packet.gossip());
         MessageCodec.write(frame, packet.message());
         return frame.toBytes();
     }
@@ -74,65 +74,67 @@ public final class PacketCodec {
      * @throws MalformedFrameException if the bytes are anything else
      */
     public Packet decode(byte[] bytes) {
-        if (bytes.length > MOST_FRAME_BYTES) {
+        if (bytes.length > MAX_FRAME_BYTES) {
             throw new MalformedFrameException(
-                    "frame must be at most " + MOST_FRAME_BYTES + " bytes, was " + bytes.length);
+                    "frame must be at most " + MAX_FRAME_BYTES + " bytes, was " + bytes.length);
         }
         FrameReader frame = new FrameReader(bytes, VERSION);
-        if (frame.fixed64() != label) {
-            throw new MalformedFrameException("frame is of another cluster");
+        if (frame.readFixed64() != clusterHash) {
+            throw new MalformedFrameException("frame belongs to another cluster");
         }
-        NodeId from = frame.node();
+        NodeId from = frame.readNode();
         if (from.uid() == NodeId.ANY_RUN) {
-            throw new MalformedFrameException("sender must be a run");
+            throw new MalformedFrameException("sender must have a nonzero uid");
         }
-        long incarnation = frame.varintAtMost(MOST_INCARNATION);
-        List<Fact> gossip = readFacts(frame);
+        long incarnation = frame.readVarintAtMost(MAX_INCARNATION);
+        List<MemberState> gossip = readStates(frame);
         return new Packet(from, incarnation, MessageCodec.read(frame), gossip);
     }
 
-    static void writeFacts(FrameWriter frame, List<Fact> facts) {
-        frame.varint(facts.size());
-        facts.forEach(fact -> writeFact(frame, fact));
+    static void writeStates(FrameWriter frame, List<MemberState> states) {
+        frame.writeVarint(states.size());
+        states.forEach(memberState -> writeState(frame, memberState));
     }
 
-    static List<Fact> readFacts(FrameReader frame) {
-        int count = frame.count(MOST_FACTS, LEAST_FACT_BYTES);
+    static List<MemberState> readStates(FrameReader frame) {
+        int count = frame.readCount(MAX_STATES_PER_LIST, MIN_STATE_BYTES);
         if (count == 0) {
             return List.of();
         }
-        List<Fact> facts = new ArrayList<>(count);
+        List<MemberState> states = new ArrayList<>(count);
         for (int index = 0; index < count; index++) {
-            facts.add(readFact(frame));
+            states.add(readState(frame));
         }
-        return facts;
+        return states;
     }
 
-    static Optional<Belief> readBelief(FrameReader frame) {
-        int status = (int) frame.varintAtMost(Status.mostCode() + 1);
-        long incarnation = frame.varintAtMost(MOST_INCARNATION);
-        return status == 0 ? Optional.empty() : Optional.of(new Belief(Status.ofCode(status - 1), incarnation));
+    static Optional<RecipientStatus> readRecipientStatus(FrameReader frame) {
+        int status = (int) frame.readVarintAtMost(Status.maxCode() + 1);
+        long incarnation = frame.readVarintAtMost(MAX_INCARNATION);
+        return status == 0
+                ? Optional.empty()
+                : Optional.of(new RecipientStatus(Status.fromCode(status - 1), incarnation));
     }
 
     /** How many bytes a fact takes, at most. */
-    static int sizeOf(Fact fact) {
-        int hostBytes = mostBytesOf(fact.node().host());
+    static int maxEncodedSize(MemberState memberState) {
+        int hostBytes = maxUtf8Length(memberState.node().host());
         return 2
-                + lengthOf(hostBytes)
+                + varintLength(hostBytes)
                 + hostBytes
                 + 3
                 + 8
-                + lengthOf(fact.birthMillis())
-                + lengthOf(fact.incarnation())
+                + varintLength(memberState.startTimeMillis())
+                + varintLength(memberState.incarnation())
                 + 2
-                + fact.suspecting().size() * 8
-                + lengthOf(fact.metadata().version())
+                + memberState.suspectingNodes().size() * 8
+                + varintLength(memberState.metadata().version())
                 + 2
-                + fact.metadata().size();
+                + memberState.metadata().size();
     }
 
     /** In UTF-8, where a pair of surrogates takes four. */
-    private static int mostBytesOf(String text) {
+    private static int maxUtf8Length(String text) {
         int bytes = text.length();
         for (int index = 0; index < text.length(); index++) {
             if (text.charAt(index) >= 0x80) {
@@ -142,66 +144,77 @@ public final class PacketCodec {
         return bytes;
     }
 
-    private static int lengthOf(long varint) {
-        return (70 - Long.numberOfLeadingZeros(varint | 1)) / 7;
+    private static int varintLength(long value) {
+        return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }
 
-    private static void writeFact(FrameWriter frame, Fact fact) {
-        List<Long> suspecting = fact.suspecting().uids();
-        int flags = fact.status().code() << 1 | (fact.isLeaving() ? 1 : 0);
-        byte[] host = fact.node().host().getBytes(StandardCharsets.UTF_8);
-        byte[] metadata = fact.metadata().bytes();
-        frame.varint(lengthOf(host.length)
+    private static void writeState(FrameWriter frame, MemberState memberState) {
+        List<Long> suspectingUids = memberState.suspectingNodes().uids();
+        int flags = memberState.status().code() << 1 | (memberState.isLeaving() ? 1 : 0);
+        byte[] host = memberState.node().host().getBytes(StandardCharsets.UTF_8);
+        byte[] metadata = memberState.metadata().bytes();
+        frame.writeVarint(varintLength(host.length)
                 + host.length
-                + lengthOf(fact.node().port())
+                + varintLength(memberState.node().port())
                 + Long.BYTES
-                + lengthOf(fact.birthMillis())
-                + lengthOf(fact.incarnation())
+                + varintLength(memberState.startTimeMillis())
+                + varintLength(memberState.incarnation())
                 + 1
                 + 1
-                + suspecting.size() * Long.BYTES
-                + lengthOf(fact.metadata().version())
-                + lengthOf(metadata.length)
+                + suspectingUids.size() * Long.BYTES
+                + varintLength(memberState.metadata().version())
+                + varintLength(metadata.length)
                 + metadata.length);
-        frame.bytes(host).varint(fact.node().port()).fixed64(fact.node().uid());
-        frame.varint(fact.birthMillis())
-                .varint(fact.incarnation())
-                .varint(flags)
-                .varint(suspecting.size());
-        suspecting.forEach(frame::fixed64);
-        frame.varint(fact.metadata().version()).bytes(metadata);
+        frame.writeBytes(host)
+                .writeVarint(memberState.node().port())
+                .writeFixed64(memberState.node().uid());
+        frame.writeVarint(memberState.startTimeMillis())
+                .writeVarint(memberState.incarnation())
+                .writeVarint(flags)
+                .writeVarint(suspectingUids.size());
+        suspectingUids.forEach(frame::writeFixed64);
+        frame.writeVarint(memberState.metadata().version()).writeBytes(metadata);
     }
 
-    private static Fact readFact(FrameReader frame) {
-        int end = frame.enter(MOST_FACT_BYTES);
-        NodeId node = frame.node();
-        long birthMillis = frame.varintAtMost(Long.MAX_VALUE);
-        long incarnation = frame.varintAtMost(MOST_INCARNATION);
-        int flags = (int) frame.varintAtMost(Status.mostCode() << 1 | 1);
-        Status status = Status.ofCode(flags >> 1);
-        long[] suspecting = new long[frame.count(SuspectingNodes.MOST, Long.BYTES)];
-        for (int index = 0; index < suspecting.length; index++) {
-            suspecting[index] = frame.fixed64();
+    private static MemberState readState(FrameReader frame) {
+        int end = frame.beginSection(MAX_STATE_BYTES);
+        NodeId node = frame.readNode();
+        long startTimeMillis = frame.readVarintAtMost(Long.MAX_VALUE);
+        long incarnation = frame.readVarintAtMost(MAX_INCARNATION);
+        int flags = (int) frame.readVarintAtMost(Status.maxCode() << 1 | 1);
+        Status status = Status.fromCode(flags >> 1);
+        long[] suspectingUids = new long[frame.readCount(SuspectingNodes.MAX_SIZE, Long.BYTES)];
+        for (int index = 0; index < suspectingUids.length; index++) {
+            suspectingUids[index] = frame.readFixed64();
         }
-        boolean isAccused = status == Status.SUSPECT || status == Status.UNREACHABLE;
-        if (node.uid() == NodeId.ANY_RUN || (suspecting.length > 0 && !isAccused)) {
-            throw new MalformedFrameException("a fact is about a run, and only an accused one has suspecting nodes");
+        boolean isSuspectOrUnreachable = status == Status.SUSPECT || status == Status.UNREACHABLE;
+        if (node.uid() == NodeId.ANY_RUN || (suspectingUids.length > 0 && !isSuspectOrUnreachable)) {
+            throw new MalformedFrameException(
+                    "member state must have a nonzero uid, and may list suspecting nodes only if it is "
+                            + "suspect or unreachable");
         }
-        long version = frame.varintAtMost(Long.MAX_VALUE);
-        byte[] described = frame.bytes(Metadata.MOST_BYTES);
-        frame.leave(end);
-        Metadata metadata = version == 0 && described.length == 0 ? Metadata.EMPTY : new Metadata(version, described);
-        return new Fact(
-                node, birthMillis, incarnation, status, (flags & 1) == 1, SuspectingNodes.of(suspecting), metadata);
+        long version = frame.readVarintAtMost(Long.MAX_VALUE);
+        byte[] metadataBytes = frame.readBytes(Metadata.MAX_BYTES);
+        frame.endSection(end);
+        Metadata metadata =
+                version == 0 && metadataBytes.length == 0 ? Metadata.EMPTY : new Metadata(version, metadataBytes);
+        return new MemberState(
+                node,
+                startTimeMillis,
+                incarnation,
+                status,
+                (flags & 1) == 1,
+                SuspectingNodes.of(suspectingUids),
+                metadata);
     }
 
     /** FNV-1a over the name, mixed, so that two names differ in all bits. */
-    private static long labelOf(String clusterName) {
+    private static long hashClusterName(String clusterName) {
         long hash = 0xCBF29CE484222325L;
         for (byte next : clusterName.getBytes(StandardCharsets.UTF_8)) {
             hash = (hash ^ (next & 0xFF)) * 0x100000001B3L;
         }
-        return Mixing.mixed(hash);
+        return SplitMix64.mix(hash);
     }
 
     /** The messages within a packet: a number for the kind, then its fields. */
@@ -210,76 +223,87 @@ public final class PacketCodec {
         private static final int INDIRECT_PING = 2;
         private static final int ACK = 3;
         private static final int NACK = 4;
-        private static final int GONE = 5;
-        private static final int WITNESS = 6;
+        private static final int NODE_REPLACED = 5;
+        private static final int WITNESS_REQUEST = 6;
         private static final int GOSSIP = 7;
-        private static final int SUMMARY = 8;
-        private static final int FACTS = 9;
-        private static final int MOST_KIND = 127;
+        private static final int BUCKET_CHECKSUMS = 8;
+        private static final int BUCKET_STATES = 9;
+        private static final int MAX_KIND = 127;
 
         private MessageCodec() {}
 
-        static void write(FrameWriter frame, Message message) {
-            if (message instanceof Message.Ping ping) {
-                frame.varint(PING).fixed64(ping.sequence()).node(ping.target());
-            } else if (message instanceof Message.IndirectPing ping) {
-                frame.varint(INDIRECT_PING).fixed64(ping.sequence()).node(ping.target());
-            } else if (message instanceof Message.Ack ack) {
-                frame.varint(ACK).fixed64(ack.sequence()).node(ack.subject());
-                frame.varint(
-                        ack.belief().map(belief -> belief.status().code() + 1).orElse(0));
-                frame.varint(ack.belief().map(Belief::incarnation).orElse(0L)).fixed64(ack.digest());
-            } else if (message instanceof Message.Nack nack) {
-                frame.varint(NACK).fixed64(nack.sequence());
-            } else if (message instanceof Message.Gone gone) {
-                frame.varint(GONE).fixed64(gone.sequence()).node(gone.gone());
-            } else if (message instanceof Message.Witness witness) {
-                frame.varint(WITNESS).node(witness.target());
-                frame.varint(witness.incarnation());
-            } else if (message instanceof Message.Gossip) {
-                frame.varint(GOSSIP);
-            } else if (message instanceof Message.Summary summary) {
-                frame.varint(SUMMARY).varint(summary.buckets().size());
-                summary.buckets().forEach(bucket -> frame.varint(Integer.toUnsignedLong(bucket)));
-            } else if (message instanceof Message.Facts facts) {
-                writeFacts(frame.varint(FACTS), facts.facts());
-                writeBuckets(frame, facts.wanted());
+        static void write(FrameWriter frame, SwimMessage message) {
+            if (message instanceof SwimMessage.Ping ping) {
+                frame.writeVarint(PING).writeFixed64(ping.sequence()).writeNode(ping.target());
+            } else if (message instanceof SwimMessage.IndirectPing ping) {
+                frame.writeVarint(INDIRECT_PING).writeFixed64(ping.sequence()).writeNode(ping.target());
+            } else if (message instanceof SwimMessage.Ack ack) {
+                frame.writeVarint(ACK).writeFixed64(ack.sequence()).writeNode(ack.subject());
+                frame.writeVarint(ack.recipientStatus()
+                        .map(recipientStatus -> recipientStatus.status().code() + 1)
+                        .orElse(0));
+                frame.writeVarint(ack.recipientStatus()
+                                .map(RecipientStatus::incarnation)
+                                .orElse(0L))
+                        .writeFixed64(ack.digest());
+            } else if (message instanceof SwimMessage.Nack nack) {
+                frame.writeVarint(NACK).writeFixed64(nack.sequence());
+            } else if (message instanceof SwimMessage.NodeReplaced replaced) {
+                frame.writeVarint(NODE_REPLACED)
+                        .writeFixed64(replaced.sequence())
+                        .writeNode(replaced.replacedNode());
+            } else if (message instanceof SwimMessage.WitnessRequest request) {
+                frame.writeVarint(WITNESS_REQUEST).writeNode(request.target());
+                frame.writeVarint(request.incarnation());
+            } else if (message instanceof SwimMessage.Gossip) {
+                frame.writeVarint(GOSSIP);
+            } else if (message instanceof SwimMessage.BucketChecksums checksums) {
+                frame.writeVarint(BUCKET_CHECKSUMS)
+                        .writeVarint(checksums.checksums().size());
+                checksums.checksums().forEach(bucket -> frame.writeVarint(Integer.toUnsignedLong(bucket)));
+            } else if (message instanceof SwimMessage.BucketStates bucketStates) {
+                writeStates(frame.writeVarint(BUCKET_STATES), bucketStates.states());
+                writeBucketIndexes(frame, bucketStates.requestedBuckets());
             } else {
                 throw new AssertionError("unhandled " + message);
             }
         }
 
-        static Message read(FrameReader frame) {
-            int kind = (int) frame.varintAtMost(MOST_KIND);
+        static SwimMessage read(FrameReader frame) {
+            int kind = (int) frame.readVarintAtMost(MAX_KIND);
             return switch (kind) {
-                case PING -> new Message.Ping(frame.fixed64(), frame.node());
-                case INDIRECT_PING -> new Message.IndirectPing(frame.fixed64(), frame.node());
-                case ACK -> new Message.Ack(frame.fixed64(), frame.node(), readBelief(frame), frame.fixed64());
-                case NACK -> new Message.Nack(frame.fixed64());
-                case GONE -> new Message.Gone(frame.fixed64(), frame.node());
-                case WITNESS -> new Message.Witness(frame.node(), frame.varintAtMost(MOST_INCARNATION));
-                case GOSSIP -> new Message.Gossip();
-                case SUMMARY -> new Message.Summary(readSummary(frame));
-                case FACTS -> new Message.Facts(readFacts(frame), readBuckets(frame));
-                default -> throw new MalformedFrameException("no kind of message has the number " + kind);
+                case PING -> new SwimMessage.Ping(frame.readFixed64(), frame.readNode());
+                case INDIRECT_PING -> new SwimMessage.IndirectPing(frame.readFixed64(), frame.readNode());
+                case ACK ->
+                    new SwimMessage.Ack(
+                            frame.readFixed64(), frame.readNode(), readRecipientStatus(frame), frame.readFixed64());
+                case NACK -> new SwimMessage.Nack(frame.readFixed64());
+                case NODE_REPLACED -> new SwimMessage.NodeReplaced(frame.readFixed64(), frame.readNode());
+                case WITNESS_REQUEST ->
+                    new SwimMessage.WitnessRequest(frame.readNode(), frame.readVarintAtMost(MAX_INCARNATION));
+                case GOSSIP -> new SwimMessage.Gossip();
+                case BUCKET_CHECKSUMS -> new SwimMessage.BucketChecksums(readChecksums(frame));
+                case BUCKET_STATES -> new SwimMessage.BucketStates(readStates(frame), readBucketIndexes(frame));
+                default -> throw new MalformedFrameException("unknown message type " + kind);
             };
         }
 
-        private static List<Integer> readSummary(FrameReader frame) {
-            List<Integer> buckets = frame.list(BUCKETS, 1, entry -> (int) entry.varintAtMost(0xFFFF_FFFFL));
-            if (buckets.size() != BUCKETS) {
-                throw new MalformedFrameException("a summary must have " + BUCKETS + " buckets, had " + buckets.size());
+        private static List<Integer> readChecksums(FrameReader frame) {
+            List<Integer> checksums = frame.readList(BUCKETS, 1, entry -> (int) entry.readVarintAtMost(0xFFFF_FFFFL));
+            if (checksums.size() != BUCKETS) {
+                throw new MalformedFrameException(
+                        "checksum list must have " + BUCKETS + " buckets, had " + checksums.size());
             }
-            return buckets;
+            return checksums;
         }
 
-        private static void writeBuckets(FrameWriter frame, List<Integer> buckets) {
-            frame.varint(buckets.size());
-            buckets.forEach(frame::varint);
+        private static void writeBucketIndexes(FrameWriter frame, List<Integer> buckets) {
+            frame.writeVarint(buckets.size());
+            buckets.forEach(frame::writeVarint);
         }
 
-        private static List<Integer> readBuckets(FrameReader frame) {
-            return frame.list(BUCKETS, 1, entry -> (int) entry.varintAtMost(BUCKETS - 1));
+        private static List<Integer> readBucketIndexes(FrameReader frame) {
+            return frame.readList(BUCKETS, 1, entry -> (int) entry.readVarintAtMost(BUCKETS - 1));
         }
     }
 }

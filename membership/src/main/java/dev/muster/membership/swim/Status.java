@@ -28,12 +28,12 @@ public enum Status {
         return code;
     }
 
-    /** The status of a code from 0 to {@link #mostCode()}. */
-    static Status ofCode(int code) {
+    /** The status of a code from 0 to {@link #maxCode()}. */
+    static Status fromCode(int code) {
         return BY_CODE.get(code);
     }
 
-    static int mostCode() {
+    static int maxCode() {
         return BY_CODE.size() - 1;
     }
 

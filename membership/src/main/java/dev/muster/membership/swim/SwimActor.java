@@ -5,8 +5,8 @@ import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Output.Link;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.SwimOutput.Link;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
@@ -42,42 +42,42 @@ import org.slf4j.event.Level;
  * Drives {@link Swim}: turns frames, ticks and the cluster's events into its inputs, and its outputs into frames, events and
  * the {@link SwimView}. Decides nothing.
  */
-final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Output.Handler {
+final class SwimActor extends AbstractBehavior<SwimActor.Command> implements SwimOutput.Handler {
     /** In clusters of any size, what is published costs the same: it becomes rarer by this for each node. */
-    private static final long PUBLISH_NANOS_PER_NODE = 1_000_000;
+    private static final long PUBLISH_DELAY_NANOS_PER_NODE = 1_000_000;
     /** How long after a stall the streams have to hand over what came meanwhile. */
-    private static final Duration DRAIN = Duration.ofMillis(25);
+    private static final Duration DRAIN_DELAY = Duration.ofMillis(25);
 
     /** What the actor is told. */
     sealed interface Command extends DeadLetterSuppression {}
 
     /** A frame that arrived, not yet looked at. */
-    record Received(ControlFrame frame) implements Command {}
+    record FrameReceived(ControlFrame frame) implements Command {}
 
     /** Replaces the contact points. */
-    record Seek(List<ContactPoint> contacts) implements Command {
-        Seek {
+    record SetContactPoints(List<ContactPoint> contacts) implements Command {
+        SetContactPoints {
             contacts = List.copyOf(contacts);
         }
     }
 
     /** What this node says of itself from now on; the version is SWIM's business. */
-    record Describe(Metadata metadata) implements Command {}
+    record SetMetadata(Metadata metadata) implements Command {}
 
     /** Adds a listener; it is told the present first. Identity counts. */
-    static final class Listen implements Command {
-        private final Consumer<Output> listener;
+    static final class AddListener implements Command {
+        private final Consumer<SwimOutput> listener;
 
-        Listen(Consumer<Output> listener) {
+        AddListener(Consumer<SwimOutput> listener) {
             this.listener = listener;
         }
     }
 
-    /** Removes what {@code listen} added. */
-    record Unlisten(Listen listen) implements Command {}
+    /** Removes what {@code registration} added. */
+    record RemoveListener(AddListener registration) implements Command {}
 
     /** An event of Pekko's cluster. */
-    record Followed(ClusterDomainEvent event) implements Command {}
+    record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
     private enum Tick implements Command {
         DUE,
@@ -105,15 +105,15 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Out
     private final Swim swim;
     private final TimerScheduler<Command> timers;
     private final TickSchedule schedule;
-    private final Set<Listen> listeners = new LinkedHashSet<>();
+    private final Set<AddListener> listeners = new LinkedHashSet<>();
     private final SortedMap<NodeId, Link> downLinks = new TreeMap<>();
-    private final Set<NodeId> others = new HashSet<>();
+    private final Set<NodeId> otherClusterMembers = new HashSet<>();
     private Isolation isolation = Isolation.CONNECTED;
-    private boolean isMember;
+    private boolean isClusterMember;
     private boolean isShuttingDown;
-    private boolean isOver;
-    private boolean hasNews = true;
-    private long publishedNanos;
+    private boolean isNodeStopHandled;
+    private boolean hasUnpublishedChanges = true;
+    private long lastPublishNanos;
     private long lateTicks;
 
     private SwimActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
@@ -123,11 +123,11 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Out
         this.swim = setup.swim();
         this.timers = timers;
         this.schedule = new TickSchedule(setup.probeIntervalNanos() / 4);
-        this.publishedNanos = now();
-        setTimer();
+        this.lastPublishNanos = nowNanos();
+        scheduleNextTick();
     }
 
-    /** An actor that runs {@code setup}; it is to be told the cluster's events as {@link Followed}. */
+    /** An actor that runs {@code setup}; it is to be told the cluster's events as {@link ClusterEventReceived}. */
     static Behavior<Command> create(Setup setup) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new SwimActor(context, timers, setup)));
     }
@@ -135,218 +135,228 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Out
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Received.class, received -> receive(received.frame()))
-                .onMessageEquals(Tick.DUE, this::tickInTime)
-                .onMessageEquals(Tick.DRAINED, this::tickAfterStall)
-                .onMessage(Followed.class, followed -> follow(followed.event()))
-                .onMessage(Seek.class, seek -> carryOut(swim.seek(now(), seek.contacts())))
+                .onMessage(FrameReceived.class, received -> onFrame(received.frame()))
+                .onMessageEquals(Tick.DUE, this::onTick)
+                .onMessageEquals(Tick.DRAINED, this::onTickAfterStall)
+                .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
                 .onMessage(
-                        Describe.class,
-                        describe -> carryOut(
-                                swim.describe(now(), describe.metadata().bytes())))
-                .onMessage(Listen.class, this::replayTo)
-                .onMessage(Unlisten.class, command -> drop(command.listen()))
-                .onSignal(PostStop.class, stopped -> end())
+                        SetContactPoints.class,
+                        command -> performOutputs(swim.setContactPoints(nowNanos(), command.contacts())))
+                .onMessage(
+                        SetMetadata.class,
+                        command -> performOutputs(
+                                swim.setMetadata(nowNanos(), command.metadata().bytes())))
+                .onMessage(AddListener.class, this::addListener)
+                .onMessage(RemoveListener.class, command -> removeListener(command.registration()))
+                .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
 
-    private Behavior<Command> receive(ControlFrame frame) {
+    private Behavior<Command> onFrame(ControlFrame frame) {
         setup.transport()
-                .read(frame, setup.codec()::isOurs, setup.codec()::decode)
-                .ifPresent(packet -> carryOut(swim.receive(now(), packet)));
+                .decodeOrDrop(frame, setup.codec()::isFromSameCluster, setup.codec()::decode)
+                .ifPresent(packet -> performOutputs(swim.receive(nowNanos(), packet)));
         return this;
     }
 
-    private Behavior<Command> tickInTime() {
-        if (schedule.isInTime(now())) {
-            return carryOut(swim.tick(now()));
+    private Behavior<Command> onTick() {
+        if (schedule.recordFiredAndCheckOnTime(nowNanos())) {
+            return performOutputs(swim.tick(nowNanos()));
         }
         lateTicks++;
-        timers.startSingleTimer(Tick.DRAINED, DRAIN);
+        timers.startSingleTimer(Tick.DRAINED, DRAIN_DELAY);
         return this;
     }
 
-    private Behavior<Command> tickAfterStall() {
-        schedule.drained();
-        return carryOut(swim.tick(now()));
+    private Behavior<Command> onTickAfterStall() {
+        schedule.onDrained();
+        return performOutputs(swim.tick(nowNanos()));
     }
 
-    private Behavior<Command> follow(ClusterDomainEvent event) {
+    private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         if (event instanceof ClusterShuttingDown$) {
             isShuttingDown = true;
-            return isMember ? this : carryOut(swim.remove(now(), swim.self())); // or the others would look for it
+            return isClusterMember
+                    ? this
+                    : performOutputs(swim.remove(nowNanos(), swim.self())); // or the others would look for it
         } else if (event instanceof MemberEvent change) {
-            NodeId node = MembershipView.nodeOf(change.member().uniqueAddress());
-            return node.equals(swim.self()) ? followSelf(change) : followOther(change, node);
+            NodeId node = MembershipView.toNodeId(change.member().uniqueAddress());
+            return node.equals(swim.self()) ? onSelfMemberEvent(change) : onOtherMemberEvent(change, node);
         }
         return this;
     }
 
-    private Behavior<Command> followSelf(MemberEvent change) {
-        isMember = true;
+    private Behavior<Command> onSelfMemberEvent(MemberEvent change) {
+        isClusterMember = true;
         if (change instanceof MemberRemoved) {
-            isOver = true;
-            carryOut(swim.remove(now(), swim.self()));
+            isNodeStopHandled = true;
+            performOutputs(swim.remove(nowNanos(), swim.self()));
             return Behaviors.stopped();
         }
-        return change instanceof MemberLeft ? carryOut(swim.leave(now())) : this;
+        return change instanceof MemberLeft ? performOutputs(swim.leave(nowNanos())) : this;
     }
 
     /**
      * When this node shuts down, Pekko reports every member as removed; that is not so. Others may know of a removal earlier, and SWIM
      * from them; until this node's cluster does, a member that was cleared stays unavailable.
      */
-    private Behavior<Command> followOther(MemberEvent change, NodeId node) {
+    private Behavior<Command> onOtherMemberEvent(MemberEvent change, NodeId node) {
         if (change instanceof MemberRemoved) {
-            setup.view().forget(node);
-            others.remove(node);
-            return isShuttingDown ? this : carryOut(swim.remove(now(), node));
+            setup.view().unmarkDowned(node);
+            otherClusterMembers.remove(node);
+            return isShuttingDown ? this : performOutputs(swim.remove(nowNanos(), node));
         }
-        others.add(node);
-        return change instanceof MemberDowned ? this : carryOut(swim.meet(now(), node));
+        otherClusterMembers.add(node);
+        return change instanceof MemberDowned ? this : performOutputs(swim.addClusterMember(nowNanos(), node));
     }
 
-    private Behavior<Command> carryOut(List<Output> outputs) {
-        outputs.forEach(output -> output.handledBy(this));
-        lookAround();
-        setTimer();
+    private Behavior<Command> performOutputs(List<SwimOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+        updateIsolation();
+        scheduleNextTick();
         publishIfDue();
         return this;
     }
 
-    private void setTimer() {
-        long nowNanos = now();
-        if (schedule.isToBeSet(swim.nextTickNanos(), nowNanos)) {
+    private void scheduleNextTick() {
+        long nowNanos = nowNanos();
+        if (schedule.rescheduleIfEarlier(swim.nextTickNanos(), nowNanos)) {
             timers.startSingleTimer(Tick.DUE, Duration.ofNanos(schedule.delayNanos(nowNanos)));
         }
     }
 
     @Override
-    public void send(Output.Send output) {
+    public void onSend(SwimOutput.Send output) {
         setup.transport().send(output.to(), setup.codec().encode(output.packet()));
     }
 
     @Override
-    public void changed(Output.Changed output) {
-        Fact after = output.after();
+    public void onMemberChanged(SwimOutput.MemberChanged output) {
+        MemberState after = output.after();
         ContactPoint address = after.node().contactPoint();
-        setup.view().learn(address, swim.liveAt(address).flatMap(swim::find));
+        setup.view().updateMember(address, swim.findNodeAt(address).flatMap(swim::find));
         if (after.status().isFinal()) {
             downLinks.remove(after.node());
         }
-        boolean isNews = !output.before().map(Fact::status).equals(Optional.of(after.status()));
-        if (isNews) {
-            boolean isVerdict = after.status() == Status.UNREACHABLE
-                    || output.before().map(Fact::status).equals(Optional.of(Status.UNREACHABLE));
+        boolean isStatusChange = !output.before().map(MemberState::status).equals(Optional.of(after.status()));
+        if (isStatusChange) {
+            boolean isReachabilityChange = after.status() == Status.UNREACHABLE
+                    || output.before().map(MemberState::status).equals(Optional.of(Status.UNREACHABLE));
             OneLineLogger.of(getContext())
-                    .atLevel(isVerdict ? Level.INFO : Level.DEBUG)
+                    .atLevel(isReachabilityChange ? Level.INFO : Level.DEBUG)
                     .log("[{}] is [{}] at incarnation [{}]", after.node(), after.status(), after.incarnation());
         }
-        tell(output);
+        notifyListeners(output);
     }
 
     @Override
-    public void linkChanged(Output.LinkChanged output) {
-        setup.view().learn(output.peer(), output.link());
+    public void onLinkChanged(SwimOutput.LinkChanged output) {
+        setup.view().updateLink(output.peer(), output.link());
         if (output.link() == Link.DOWN) {
             downLinks.put(output.peer(), Link.DOWN);
         } else {
             downLinks.remove(output.peer());
         }
-        OneLineLogger.of(getContext()).info("The link to [{}] is [{}]", output.peer(), output.link());
-        tell(output);
+        OneLineLogger.of(getContext()).info("The direct link to [{}] is [{}]", output.peer(), output.link());
+        notifyListeners(output);
     }
 
     @Override
-    public void isolationChanged(Output.IsolationChanged output) {
+    public void onIsolationChanged(SwimOutput.IsolationChanged output) {
         // looked up by lookAround
     }
 
     /** The only member misses nobody, whoever else was heard of: a node that was refused, and has ended since, is no company. */
-    private void lookAround() {
-        Isolation next = isMember && others.isEmpty() ? Isolation.CONNECTED : swim.isolation();
+    private void updateIsolation() {
+        Isolation next = isClusterMember && otherClusterMembers.isEmpty() ? Isolation.CONNECTED : swim.isolation();
         if (next != isolation) {
             isolation = next;
-            setup.view().learn(isolation);
-            OneLineLogger.of(getContext()).info("This node is [{}]", isolation);
-            tell(new Output.IsolationChanged(isolation));
+            setup.view().updateIsolation(isolation);
+            OneLineLogger.of(getContext())
+                    .info("Connectivity of this node to the other members changed to [{}]", isolation);
+            notifyListeners(new SwimOutput.IsolationChanged(isolation));
         }
     }
 
     @Override
-    public void expelled(Output.Expelled output) {
-        if (!isOver) {
-            isOver = true;
+    public void onExpelled(SwimOutput.Expelled output) {
+        if (!isNodeStopHandled) {
+            isNodeStopHandled = true;
             OneLineLogger.of(getContext())
                     .warn(
-                            "The others hold this node for [{}], so it stops",
-                            output.fact().status());
-            tell(output);
+                            "Stopping this node because other members report its status as [{}]. "
+                                    + "Restart it to rejoin the cluster.",
+                            output.memberState().status());
+            notifyListeners(output);
             setup.stopNode().run();
         }
     }
 
-    private void tell(Output output) {
-        hasNews = true;
-        List.copyOf(listeners).forEach(listen -> call(listen, output));
+    private void notifyListeners(SwimOutput output) {
+        hasUnpublishedChanges = true;
+        List.copyOf(listeners).forEach(registration -> notifyListener(registration, output));
     }
 
-    private Behavior<Command> replayTo(Listen listen) {
-        listeners.add(listen);
-        swim.facts().forEach(fact -> call(listen, new Output.Changed(Optional.empty(), fact)));
-        downLinks.forEach((peer, link) -> call(listen, new Output.LinkChanged(peer, link)));
+    private Behavior<Command> addListener(AddListener registration) {
+        listeners.add(registration);
+        swim.memberStates()
+                .forEach(memberState ->
+                        notifyListener(registration, new SwimOutput.MemberChanged(Optional.empty(), memberState)));
+        downLinks.forEach((peer, link) -> notifyListener(registration, new SwimOutput.LinkChanged(peer, link)));
         if (isolation == Isolation.ISOLATED) {
-            call(listen, new Output.IsolationChanged(isolation));
+            notifyListener(registration, new SwimOutput.IsolationChanged(isolation));
         }
         return this;
     }
 
-    private Behavior<Command> drop(Listen listen) {
-        listeners.remove(listen);
+    private Behavior<Command> removeListener(AddListener registration) {
+        listeners.remove(registration);
         return this;
     }
 
-    private void call(Listen listen, Output output) {
+    private void notifyListener(AddListener registration, SwimOutput output) {
         try {
-            listen.listener.accept(output);
+            registration.listener.accept(output);
         } catch (RuntimeException thrown) {
-            OneLineLogger.of(getContext()).error("A listener to SWIM failed on [{}]", output, thrown);
+            OneLineLogger.of(getContext())
+                    .error("A SWIM listener threw an exception while handling [{}]", output, thrown);
         }
     }
 
     private void publishIfDue() {
-        long waitNanos = (hasNews ? 0 : setup.probeIntervalNanos())
-                + setup.view().standings().size() * PUBLISH_NANOS_PER_NODE;
-        if (now() - publishedNanos >= waitNanos) {
-            publishedNanos = now();
-            hasNews = false;
-            setup.view().publish(health(), counts());
+        long waitNanos = (hasUnpublishedChanges ? 0 : setup.probeIntervalNanos())
+                + setup.view().peerStates().size() * PUBLISH_DELAY_NANOS_PER_NODE;
+        if (nowNanos() - lastPublishNanos >= waitNanos) {
+            lastPublishNanos = nowNanos();
+            hasUnpublishedChanges = false;
+            setup.view().publish(buildMembershipHealth(), collectCounters());
         }
     }
 
-    private MembershipHealth health() {
+    private MembershipHealth buildMembershipHealth() {
         List<PeerHealth> peers = new ArrayList<>();
-        for (Fact fact : swim.facts()) {
-            if (!fact.node().equals(swim.self())) {
-                SwimView.livenessOf(fact.status()).ifPresent(liveness -> peers.add(health(fact, liveness)));
+        for (MemberState memberState : swim.memberStates()) {
+            if (!memberState.node().equals(swim.self())) {
+                SwimView.toLiveness(memberState.status())
+                        .ifPresent(liveness -> peers.add(buildPeerHealth(memberState, liveness)));
             }
         }
         return new MembershipHealth(swim.localHealth(), isolation == Isolation.ISOLATED, peers);
     }
 
-    private PeerHealth health(Fact fact, PeerHealth.Liveness liveness) {
+    private PeerHealth buildPeerHealth(MemberState memberState, PeerHealth.Liveness liveness) {
         return new PeerHealth(
-                fact.node(),
+                memberState.node(),
                 liveness,
-                fact.incarnation(),
-                swim.suspicionLevel(now(), fact.node()),
-                swim.roundTrip(fact.node()).orElse(null),
-                downLinks.containsKey(fact.node()) ? PeerHealth.Link.DOWN : PeerHealth.Link.UP);
+                memberState.incarnation(),
+                swim.suspicionLevel(nowNanos(), memberState.node()),
+                swim.roundTripP99(memberState.node()).orElse(null),
+                downLinks.containsKey(memberState.node()) ? PeerHealth.Link.DOWN : PeerHealth.Link.UP);
     }
 
-    private SortedMap<String, Long> counts() {
+    private SortedMap<String, Long> collectCounters() {
         SortedMap<String, Long> counts = new TreeMap<>();
-        for (Counter counter : Counter.values()) {
+        for (SwimCounter counter : SwimCounter.values()) {
             counts.put(counter.name().toLowerCase(Locale.ROOT).replace('_', '-'), swim.count(counter));
         }
         counts.put("ticks-late", lateTicks);
@@ -354,17 +364,17 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Out
     }
 
     /** A node whose failure detection broke is deaf to the others, so it must not stay. */
-    private Behavior<Command> end() {
-        setup.view().publish(MembershipHealth.UNKNOWN, counts());
-        setup.view().end();
-        if (!isOver) {
-            isOver = true;
+    private Behavior<Command> onPostStop() {
+        setup.view().publish(MembershipHealth.UNKNOWN, collectCounters());
+        setup.view().clear();
+        if (!isNodeStopHandled) {
+            isNodeStopHandled = true;
             setup.stopNode().run();
         }
         return this;
     }
 
-    private long now() {
+    private long nowNanos() {
         return setup.clockNanos().getAsLong();
     }
 }

@@ -15,15 +15,16 @@ import java.util.function.Supplier;
  *     reported unreachable; 1 s to 10 min
  */
 public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
-    static final String ROOT = "muster.swim";
+    static final String CONFIG_PATH = "muster.swim";
 
     private static final List<String> PROFILES = List.of("local", "lan", "wan");
-    private static final Duration SHORTEST = Duration.ofSeconds(1);
-    private static final Duration LONGEST = Duration.ofMinutes(10);
+    private static final Duration MIN_LINK_FAILED_AFTER = Duration.ofSeconds(1);
+    private static final Duration MAX_LINK_FAILED_AFTER = Duration.ofMinutes(10);
 
     /** Checks the time that a link may be down. */
     public SwimConfig {
-        if (linkFailedAfter.compareTo(SHORTEST) < 0 || linkFailedAfter.compareTo(LONGEST) > 0) {
+        if (linkFailedAfter.compareTo(MIN_LINK_FAILED_AFTER) < 0
+                || linkFailedAfter.compareTo(MAX_LINK_FAILED_AFTER) > 0) {
             throw new IllegalArgumentException(
                     "linkFailedAfter must be between 1 s and 10 min, was " + linkFailedAfter.toMillis() + " ms");
         }
@@ -34,16 +35,16 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
      *
      * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; names the key
      */
-    public static SwimConfig of(Config config) {
+    public static SwimConfig fromConfig(Config config) {
         try {
-            return ofProfile(config, profileOf(config, ROOT));
-        } catch (ConfigException fault) {
-            throw new IllegalArgumentException(String.valueOf(fault.getMessage()), fault);
+            return fromProfile(config, readProfileName(config, CONFIG_PATH));
+        } catch (ConfigException cause) {
+            throw new IllegalArgumentException(String.valueOf(cause.getMessage()), cause);
         }
     }
 
     /** The profile that is chosen under {@code root}. */
-    public static String profileOf(Config config, String root) {
+    public static String readProfileName(Config config, String root) {
         String profile = config.getString(root + ".profile").toLowerCase(Locale.ROOT);
         if (!PROFILES.contains(profile)) {
             throw new IllegalArgumentException(
@@ -53,55 +54,55 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
     }
 
     /** The settings of a profile that is known to exist. */
-    static SwimConfig ofProfile(Config config, String profile) {
-        String key = ROOT + "." + profile;
+    static SwimConfig fromProfile(Config config, String profile) {
+        String key = CONFIG_PATH + "." + profile;
         String probe = key + ".probe.";
         String suspicion = key + ".suspicion.";
         String gossip = key + ".gossip.";
         String exchange = key + ".exchange.";
-        SwimSettings.Probe probing = checked(
+        SwimSettings.Probe probeSettings = withConfigKeyInErrors(
                 probe,
                 () -> new SwimSettings.Probe(
                         config.getDuration(probe + "interval"),
                         config.getDuration(probe + "least-timeout"),
                         config.getDuration(probe + "most-timeout"),
                         config.getInt(probe + "helpers")));
-        SwimSettings.Suspicion suspecting = checked(
+        SwimSettings.Suspicion suspicionSettings = withConfigKeyInErrors(
                 suspicion,
                 () -> new SwimSettings.Suspicion(
                         config.getDuration(suspicion + "least"),
                         config.getDouble(suspicion + "factor"),
                         config.getInt(suspicion + "confirmations")));
-        SwimSettings.Gossip gossiping = checked(
+        SwimSettings.Gossip gossipSettings = withConfigKeyInErrors(
                 gossip,
                 () -> new SwimSettings.Gossip(
                         config.getDuration(gossip + "interval"),
                         config.getInt(gossip + "fanout"),
                         config.getDouble(gossip + "retransmits"),
                         config.getInt(gossip + "packet-bytes")));
-        SwimSettings.Exchange exchanging = checked(
+        SwimSettings.Exchange exchangeSettings = withConfigKeyInErrors(
                 exchange,
                 () -> new SwimSettings.Exchange(
                         config.getDuration(exchange + "interval"),
                         config.getDuration(exchange + "gossip-to-unreachable"),
                         config.getDuration(exchange + "tombstone-life")));
-        return checked(
+        return withConfigKeyInErrors(
                 key + ".",
                 () -> new SwimConfig(
-                        new SwimSettings(probing, suspecting, gossiping, exchanging),
+                        new SwimSettings(probeSettings, suspicionSettings, gossipSettings, exchangeSettings),
                         config.getDuration(key + ".link-failed-after")));
     }
 
     /** The settings themselves say which of their values is wrong; this says where it stands in the configuration. */
-    public static <S> S checked(String prefix, Supplier<S> settings) {
+    public static <S> S withConfigKeyInErrors(String keyPrefix, Supplier<S> factory) {
         try {
-            return settings.get();
-        } catch (IllegalArgumentException fault) {
-            String sentence = String.valueOf(fault.getMessage());
-            int end = sentence.indexOf(' ');
-            String name = sentence.substring(0, Math.max(0, end));
+            return factory.get();
+        } catch (IllegalArgumentException cause) {
+            String message = String.valueOf(cause.getMessage());
+            int end = message.indexOf(' ');
+            String name = message.substring(0, Math.max(0, end));
             String key = name.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
-            throw new IllegalArgumentException(prefix + key + sentence.substring(Math.max(0, end)), fault);
+            throw new IllegalArgumentException(keyPrefix + key + message.substring(Math.max(0, end)), cause);
         }
     }
 }

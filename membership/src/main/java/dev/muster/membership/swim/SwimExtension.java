@@ -6,7 +6,7 @@ import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.SwimMetrics;
-import dev.muster.membership.swim.Fact.Metadata;
+import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
@@ -46,7 +46,7 @@ public final class SwimExtension implements Extension {
     /** Gives each actor a thread of its own. */
     public static final String DISPATCHER = "muster.swim.dispatcher";
 
-    public static final String DETECTOR_KEY = "pekko.cluster.failure-detector.implementation-class";
+    public static final String FAILURE_DETECTOR_KEY = "pekko.cluster.failure-detector.implementation-class";
     public static final String BLOCKING_DISPATCHER = "muster.swim.blocking-dispatcher";
     public static final String PORT_DISPATCHER = "muster.swim.port-dispatcher";
 
@@ -62,7 +62,7 @@ public final class SwimExtension implements Extension {
     SwimExtension(ExtendedActorSystem system) {
         Config config = system.settings().config();
         this.clusterName = clusterNameOf(system, config);
-        this.running = isWanted(system, config) ? Optional.of(start(system, config)) : Optional.empty();
+        this.running = isEnabled(system, config) ? Optional.of(start(system, config)) : Optional.empty();
     }
 
     /** The one of {@code system}. */
@@ -89,7 +89,7 @@ public final class SwimExtension implements Extension {
     public SwimMetrics metrics() {
         return running.map(swim -> {
                     SortedMap<String, Long> counts = new TreeMap<>(swim.view().counts());
-                    counts.putAll(swim.transport().counts());
+                    counts.putAll(swim.transport().counters());
                     return new SwimMetrics(counts);
                 })
                 .orElse(SwimMetrics.NONE);
@@ -99,38 +99,38 @@ public final class SwimExtension implements Extension {
      * Calls {@code listener} on SWIM's own thread: first with all that is known, as changes from nothing, then with each
      * change, in the order of the machine's outputs. It must not block. Where SWIM does not run it is never called.
      */
-    public Subscription listen(Consumer<Output> listener) {
-        SwimActor.Listen listen = new SwimActor.Listen(listener);
-        tell(listen);
-        return () -> tell(new SwimActor.Unlisten(listen));
+    public Subscription addListener(Consumer<SwimOutput> listener) {
+        SwimActor.AddListener registration = new SwimActor.AddListener(listener);
+        sendToActor(registration);
+        return () -> sendToActor(new SwimActor.RemoveListener(registration));
     }
 
     /** Replaces the contact points: each is asked until a node is known there, and again when that is gone. */
-    public void seek(Collection<ContactPoint> contacts) {
-        tell(new SwimActor.Seek(List.copyOf(contacts)));
+    public void setContactPoints(Collection<ContactPoint> contacts) {
+        sendToActor(new SwimActor.SetContactPoints(List.copyOf(contacts)));
     }
 
     /**
      * Makes {@code metadata} what this node says of itself to all.
      *
-     * @throws IllegalArgumentException if it has more than {@link Metadata#MOST_BYTES} bytes
+     * @throws IllegalArgumentException if it has more than {@link Metadata#MAX_BYTES} bytes
      */
-    public void describe(byte[] metadata) {
-        tell(new SwimActor.Describe(new Metadata(0, metadata)));
+    public void setMetadata(byte[] metadata) {
+        sendToActor(new SwimActor.SetMetadata(new Metadata(0, metadata)));
     }
 
     /** {@code node} is being downed and can act no more: Pekko is told at once that it is unavailable. */
-    public void cleared(NodeId node) {
-        running.ifPresent(swim -> swim.view().cleared(node));
+    public void markDowned(NodeId node) {
+        running.ifPresent(swim -> swim.view().markDowned(node));
     }
 
-    private void tell(SwimActor.Command command) {
+    private void sendToActor(SwimActor.Command command) {
         running.ifPresent(swim -> swim.actor().tell(command, ActorRef.noSender()));
     }
 
-    private static boolean isWanted(ExtendedActorSystem system, Config config) {
+    private static boolean isEnabled(ExtendedActorSystem system, Config config) {
         return system.provider() instanceof ClusterActorRefProvider
-                && SwimFailureDetector.NAMES.contains(config.getString(DETECTOR_KEY));
+                && SwimFailureDetector.CLASS_NAMES.contains(config.getString(FAILURE_DETECTOR_KEY));
     }
 
     private static String clusterNameOf(ExtendedActorSystem system, Config config) {
@@ -139,9 +139,9 @@ public final class SwimExtension implements Extension {
     }
 
     private Running start(ExtendedActorSystem system, Config config) {
-        SwimConfig settings = SwimConfig.of(config);
+        SwimConfig settings = SwimConfig.fromConfig(config);
         Cluster cluster = Cluster.get(system);
-        NodeId self = MembershipView.nodeOf(cluster.selfUniqueAddress());
+        NodeId self = MembershipView.toNodeId(cluster.selfUniqueAddress());
         SwimView view = new SwimView();
         ControlTransport transport = new ControlTransport(system, ACTOR_NAME);
         RandomGenerator random = new SecureRandom(); // whoever could foresee a sequence could answer for another
@@ -155,31 +155,32 @@ public final class SwimExtension implements Extension {
                 System::nanoTime,
                 () -> stopNode(cluster));
         ActorRef actor = system.systemActorOf(
-                props(
+                clusterActorProps(
                         SwimActor.Command.class,
-                        SwimActor.Received::new,
-                        SwimActor.Followed::new,
+                        SwimActor.FrameReceived::new,
+                        SwimActor.ClusterEventReceived::new,
                         SwimActor.create(setup)),
                 ACTOR_NAME);
         new SwimAccess(view, settings.linkFailedAfter()).register(system.eventStream());
-        system.registerOnTermination(() -> SwimAccess.forget(system.eventStream()));
+        system.registerOnTermination(() -> SwimAccess.unregister(system.eventStream()));
         return new Running(self, view, transport, actor);
     }
 
     /** {@code behavior} on a thread of its own, told of the frames that others send it and of all events of the cluster. */
-    public static <C> Props props(
-            Class<C> commands,
-            Function<ControlFrame, C> received,
-            Function<ClusterDomainEvent, C> followed,
+    public static <C> Props clusterActorProps(
+            Class<C> commandClass,
+            Function<ControlFrame, C> wrapFrame,
+            Function<ClusterDomainEvent, C> wrapClusterEvent,
             Behavior<C> behavior) {
-        Behavior<C> following = Behaviors.setup(context -> {
-            ActorRef follower = Adapter.toClassic(context.messageAdapter(ClusterDomainEvent.class, followed::apply));
+        Behavior<C> subscribing = Behaviors.setup(context -> {
+            ActorRef subscriber =
+                    Adapter.toClassic(context.messageAdapter(ClusterDomainEvent.class, wrapClusterEvent::apply));
             Cluster.get(context.getSystem())
-                    .subscribe(follower, ClusterEvent.initialStateAsEvents(), ClusterDomainEvent.class);
+                    .subscribe(subscriber, ClusterEvent.initialStateAsEvents(), ClusterDomainEvent.class);
             return behavior;
         });
         return Adapter.props(
-                () -> ControlTransport.receiving(commands, following, received),
+                () -> ControlTransport.acceptingFrames(commandClass, subscribing, wrapFrame),
                 DispatcherSelector.fromConfig(DISPATCHER));
     }
 

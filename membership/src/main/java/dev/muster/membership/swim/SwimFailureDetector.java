@@ -5,7 +5,7 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.phi.AccrualDetector;
 import dev.muster.membership.phi.AccrualSettings;
-import dev.muster.membership.swim.Output.Link;
+import dev.muster.membership.swim.SwimOutput.Link;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -44,59 +44,61 @@ import org.jspecify.annotations.Nullable;
  */
 public class SwimFailureDetector implements FailureDetector, FailureDetectorWithAddress {
     /** What a configuration may call it. */
-    static final Set<String> NAMES =
+    static final Set<String> CLASS_NAMES =
             Set.of(SwimFailureDetector.class.getName(), "dev.muster.membership.internal.SwimFailureDetector");
 
     private static final double DEFAULT_THRESHOLD = 8;
     /** A look that comes later than this was held up, unless all come so late. */
-    private static final long LONGEST_GAP_NANOS = 5_000_000_000L;
+    private static final long MAX_POLL_GAP_NANOS = 5_000_000_000L;
 
-    private final Supplier<Optional<SwimAccess>> finder;
+    private final Supplier<Optional<SwimAccess>> accessLookup;
     private final LongSupplier clockNanos;
     private final double threshold;
-    private final long intervalNanos;
+    private final long heartbeatIntervalNanos;
     private final AccrualDetector heartbeats;
     private volatile @Nullable SwimAccess swim;
     private volatile @Nullable ContactPoint address;
-    private boolean isFailing;
-    private boolean isReported;
-    private boolean wasAway;
-    private @Nullable NodeId watched;
-    private long failingSinceNanos;
-    private long lookedNanos;
+    private boolean isPhiAboveThreshold;
+    private boolean isLinkFailureReported;
+    private boolean wasLastPollLate;
+    private @Nullable NodeId monitoredNode;
+    private long aboveThresholdSinceNanos;
+    private long lastPollNanos;
 
     /** Called by Pekko, for each node that it watches. */
-    public SwimFailureDetector(Config config, EventStream events) {
-        this(config, () -> SwimAccess.find(events), System::nanoTime);
+    public SwimFailureDetector(Config config, EventStream eventStream) {
+        this(config, () -> SwimAccess.find(eventStream), System::nanoTime);
     }
 
-    public SwimFailureDetector(Config config, Supplier<Optional<SwimAccess>> finder, LongSupplier clockNanos) {
-        this.finder = finder;
+    public SwimFailureDetector(Config config, Supplier<Optional<SwimAccess>> accessLookup, LongSupplier clockNanos) {
+        this.accessLookup = accessLookup;
         this.clockNanos = clockNanos;
         this.threshold = config.hasPath("threshold") ? config.getDouble("threshold") : DEFAULT_THRESHOLD;
-        AccrualSettings settings = settingsOf(config, threshold);
-        this.intervalNanos = settings.firstEstimate().toNanos();
+        AccrualSettings settings = readSettings(config, threshold);
+        this.heartbeatIntervalNanos = settings.firstEstimate().toNanos();
         this.heartbeats = new AccrualDetector(settings);
     }
 
-    /** Pekko's detector for other data centres has fewer settings than the one within; the rest are Pekko's defaults. */
-    private static AccrualSettings settingsOf(Config config, double threshold) {
-        AccrualSettings defaults = AccrualSettings.cluster();
+    /** Pekko's detector for other data centers has fewer settings than the one within; the rest are Pekko's defaults. */
+    private static AccrualSettings readSettings(Config config, double threshold) {
+        AccrualSettings defaults = AccrualSettings.pekkoDefaults();
         return new AccrualSettings(
-                config.hasPath("max-sample-size") ? windowOf(config.getInt("max-sample-size")) : defaults.window(),
-                durationOf(config, "min-std-deviation", defaults.minimumDeviation()),
-                durationOf(config, "acceptable-heartbeat-pause", defaults.acceptablePause()),
-                durationOf(config, "heartbeat-interval", defaults.firstEstimate()),
+                config.hasPath("max-sample-size")
+                        ? clampWindowSize(config.getInt("max-sample-size"))
+                        : defaults.window(),
+                durationOrDefault(config, "min-std-deviation", defaults.minimumDeviation()),
+                durationOrDefault(config, "acceptable-heartbeat-pause", defaults.acceptablePause()),
+                durationOrDefault(config, "heartbeat-interval", defaults.firstEstimate()),
                 threshold);
     }
 
     /** Pekko takes any positive size; what is taken there must not stop this detector. */
-    private static int windowOf(int wanted) {
-        return Math.max(2, Math.min(AccrualSettings.MOST_SAMPLES, wanted));
+    private static int clampWindowSize(int configured) {
+        return Math.max(2, Math.min(AccrualSettings.MAX_SAMPLES, configured));
     }
 
-    private static Duration durationOf(Config config, String key, Duration otherwise) {
-        return config.hasPath(key) ? config.getDuration(key) : otherwise;
+    private static Duration durationOrDefault(Config config, String key, Duration defaultValue) {
+        return config.hasPath(key) ? config.getDuration(key) : defaultValue;
     }
 
     @Override
@@ -109,9 +111,10 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
 
     @Override
     public synchronized void heartbeat() {
-        heartbeats.heartbeat(clockNanos.getAsLong());
-        access().flatMap(this::standing)
-                .ifPresent(known -> watched = known.fact().node());
+        heartbeats.recordHeartbeat(clockNanos.getAsLong());
+        findSwimAccess()
+                .flatMap(this::findPeerState)
+                .ifPresent(known -> monitoredNode = known.memberState().node());
     }
 
     @Override
@@ -121,59 +124,60 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
 
     @Override
     public synchronized boolean isAvailable() {
-        Optional<SwimAccess> access = access();
-        Optional<SwimView.Standing> standing = access.flatMap(this::standing);
-        NodeId known = watched;
-        boolean isCleared = known != null
-                && access.map(found -> found.view().isCleared(known)).orElse(false);
-        boolean isReachable = !isCleared && standing.map(this::isReachable).orElse(true);
+        Optional<SwimAccess> access = findSwimAccess();
+        Optional<SwimView.PeerState> peerState = access.flatMap(this::findPeerState);
+        NodeId known = monitoredNode;
+        boolean isDowned = known != null
+                && access.map(found -> found.view().isDowned(known)).orElse(false);
+        boolean isReachable = !isDowned && peerState.map(this::isReachable).orElse(true);
         boolean isIsolated = access.map(found -> found.view().isIsolated()).orElse(false);
         Duration linkFailedAfter = access.map(SwimAccess::linkFailedAfter).orElse(Duration.ZERO);
-        long patienceNanos = standing.isEmpty() || isIsolated
-                ? intervalNanos
-                : patienceNanos(standing.get(), linkFailedAfter.toNanos());
-        return !isLinkFailed(clockNanos.getAsLong(), patienceNanos) && isReachable;
+        long gracePeriodNanos = peerState.isEmpty() || isIsolated
+                ? heartbeatIntervalNanos
+                : gracePeriodNanos(peerState.get(), linkFailedAfter.toNanos());
+        return !checkLinkFailed(clockNanos.getAsLong(), gracePeriodNanos) && isReachable;
     }
 
     /** Only the member itself answers Pekko's heartbeats; a later run at its address is proof that it has ended. */
-    private boolean isReachable(SwimView.Standing standing) {
-        boolean isAnotherRun = watched != null && !standing.fact().node().equals(watched);
-        return !isAnotherRun && standing.fact().status() != Status.UNREACHABLE;
+    private boolean isReachable(SwimView.PeerState peerState) {
+        boolean isReplaced =
+                monitoredNode != null && !peerState.memberState().node().equals(monitoredNode);
+        return !isReplaced && peerState.memberState().status() != Status.UNREACHABLE;
     }
 
-    private long patienceNanos(SwimView.Standing standing, long linkFailedAfterNanos) {
-        boolean mayStillRefute = standing.fact().status() == Status.SUSPECT && standing.link() == Link.UP;
-        return mayStillRefute ? Long.MAX_VALUE : Math.max(intervalNanos, linkFailedAfterNanos);
+    private long gracePeriodNanos(SwimView.PeerState peerState, long linkFailedAfterNanos) {
+        boolean mayStillRefute = peerState.memberState().status() == Status.SUSPECT && peerState.link() == Link.UP;
+        return mayStillRefute ? Long.MAX_VALUE : Math.max(heartbeatIntervalNanos, linkFailedAfterNanos);
     }
 
     /** Once reported, a link stays so until a heartbeat comes through: what SWIM thinks meanwhile repairs nothing. */
-    private boolean isLinkFailed(long nowNanos, long patienceNanos) {
-        boolean isBack = nowNanos - lookedNanos > LONGEST_GAP_NANOS && !wasAway;
-        wasAway = nowNanos - lookedNanos > LONGEST_GAP_NANOS;
-        lookedNanos = nowNanos;
+    private boolean checkLinkFailed(long nowNanos, long gracePeriodNanos) {
+        boolean hasJustStalled = nowNanos - lastPollNanos > MAX_POLL_GAP_NANOS && !wasLastPollLate;
+        wasLastPollLate = nowNanos - lastPollNanos > MAX_POLL_GAP_NANOS;
+        lastPollNanos = nowNanos;
         if (heartbeats.phi(nowNanos) < threshold) {
-            isFailing = false;
-            isReported = false;
+            isPhiAboveThreshold = false;
+            isLinkFailureReported = false;
             return false;
         }
-        if (!isFailing || isBack) {
-            isFailing = true;
-            failingSinceNanos = nowNanos;
+        if (!isPhiAboveThreshold || hasJustStalled) {
+            isPhiAboveThreshold = true;
+            aboveThresholdSinceNanos = nowNanos;
         }
-        isReported = isReported || nowNanos - failingSinceNanos >= patienceNanos;
-        return isReported;
+        isLinkFailureReported = isLinkFailureReported || nowNanos - aboveThresholdSinceNanos >= gracePeriodNanos;
+        return isLinkFailureReported;
     }
 
-    private Optional<SwimView.Standing> standing(SwimAccess access) {
-        ContactPoint where = address;
-        return where == null ? Optional.empty() : access.view().at(where);
+    private Optional<SwimView.PeerState> findPeerState(SwimAccess access) {
+        ContactPoint currentAddress = address;
+        return currentAddress == null ? Optional.empty() : access.view().findByAddress(currentAddress);
     }
 
     /** Pekko may make a detector before SWIM has started, so it looks until it finds it. */
-    private Optional<SwimAccess> access() {
+    private Optional<SwimAccess> findSwimAccess() {
         SwimAccess found = swim;
         if (found == null) {
-            found = finder.get().orElse(null);
+            found = accessLookup.get().orElse(null);
             swim = found;
         }
         return Optional.ofNullable(found);
@@ -192,19 +196,19 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         private static final Map<EventStream, SwimAccess> BY_EVENT_STREAM =
                 Collections.synchronizedMap(new WeakHashMap<>());
 
-        /** Makes this the SWIM of the actor system with {@code events}. */
-        void register(EventStream events) {
-            BY_EVENT_STREAM.put(events, this);
+        /** Makes this the SWIM of the actor system with {@code eventStream}. */
+        void register(EventStream eventStream) {
+            BY_EVENT_STREAM.put(eventStream, this);
         }
 
-        /** The system of {@code events} has ended. */
-        static void forget(EventStream events) {
-            BY_EVENT_STREAM.remove(events);
+        /** The system of {@code eventStream} has ended. */
+        static void unregister(EventStream eventStream) {
+            BY_EVENT_STREAM.remove(eventStream);
         }
 
-        /** The SWIM of the actor system with {@code events}; empty when there is none, or not yet. */
-        public static Optional<SwimAccess> find(EventStream events) {
-            return Optional.ofNullable(BY_EVENT_STREAM.get(events));
+        /** The SWIM of the actor system with {@code eventStream}; empty when there is none, or not yet. */
+        public static Optional<SwimAccess> find(EventStream eventStream) {
+            return Optional.ofNullable(BY_EVENT_STREAM.get(eventStream));
         }
     }
 }

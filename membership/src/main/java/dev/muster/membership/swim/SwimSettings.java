@@ -1,6 +1,6 @@
 package dev.muster.membership.swim;
 
-import dev.muster.membership.swim.Fact.SuspectingNodes;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import java.time.Duration;
 
 /**
@@ -47,7 +47,7 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         public Suspicion {
             requireBetween("least", least, Duration.ofMillis(20), Duration.ofMinutes(10));
             requireBetween("factor", factor, 1.0, 20.0);
-            requireBetween("confirmations", confirmations, 0, SuspectingNodes.MOST - 1);
+            requireBetween("confirmations", confirmations, 0, SuspectingNodes.MAX_SIZE - 1);
         }
     }
 
@@ -115,14 +115,14 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         return new SwimSettings(probe, suspicion, other, exchange);
     }
 
-    private static <T extends Comparable<T>> void requireBetween(String name, T value, T least, T most) {
-        if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
+    private static <T extends Comparable<T>> void requireBetween(String name, T value, T min, T max) {
+        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
             throw new IllegalArgumentException(
-                    name + " must be between " + text(least) + " and " + text(most) + ", was " + text(value));
+                    name + " must be between " + format(min) + " and " + format(max) + ", was " + format(value));
         }
     }
 
-    private static String text(Object value) {
+    private static String format(Object value) {
         return value instanceof Duration duration ? duration.toMillis() + " ms" : value.toString();
     }
 }

@@ -3,12 +3,12 @@ package dev.muster.membership.swim;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.phi.LossRate;
+import dev.muster.membership.phi.RoundTripEstimator;
 import dev.muster.membership.phi.RoundTripPrior;
-import dev.muster.membership.phi.RoundTrips;
 import dev.muster.membership.phi.SuspicionLevel;
-import dev.muster.membership.swim.Message.Belief;
-import dev.muster.membership.swim.Message.Packet;
-import dev.muster.membership.swim.Output.Link;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
+import dev.muster.membership.swim.SwimOutput.Link;
 import dev.muster.membership.swim.SwimState.Peer;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -28,98 +28,99 @@ final class SwimState {
     private static final int HEADER_BYTES = 72;
 
     final SwimSettings settings;
-    final Set<Rule> rules;
+    final Set<SwimRule> rules;
     final RandomGenerator random;
     final MemberTable table = new MemberTable();
-    final GossipUpdates updates = new GossipUpdates();
+    final GossipQueue gossipQueue = new GossipQueue();
     final LocalHealth health = new LocalHealth();
     final LiveClock clock;
     final RoundTripPrior prior = new RoundTripPrior();
     final LossRate loss = new LossRate();
-    final long intervalNanos;
+    final long protocolPeriodNanos;
     final long startedNanos;
 
     private final Map<NodeId, Peer> peers = new HashMap<>();
-    private final long[] counts = new long[Counter.values().length];
-    private List<Output> outputs = new ArrayList<>();
-    private int sizeOfLimit = -1;
-    private int limit;
-    private int sizeOfLeast = -1;
-    private long leastSuspicionNanos;
+    private final long[] counts = new long[SwimCounter.values().length];
+    private List<SwimOutput> outputs = new ArrayList<>();
+    private int clusterSizeOfCachedLimit = -1;
+    private int cachedRetransmitLimit;
+    private int clusterSizeOfCachedTimeout = -1;
+    private long cachedMinSuspicionTimeoutNanos;
 
     /** This node, as it wants to be believed. */
-    Fact self;
+    MemberState self;
     /** When a belief last changed. */
-    long changedNanos;
+    long lastChangeNanos;
 
-    SwimState(Fact self, SwimSettings settings, Set<Rule> rules, RandomGenerator random, long nowNanos) {
+    SwimState(MemberState self, SwimSettings settings, Set<SwimRule> rules, RandomGenerator random, long nowNanos) {
         this.self = self;
         this.settings = settings;
         this.rules = EnumSet.copyOf(rules);
         this.random = random;
-        this.intervalNanos = settings.probe().interval().toNanos();
-        this.clock = new LiveClock(2 * intervalNanos, nowNanos);
+        this.protocolPeriodNanos = settings.probe().interval().toNanos();
+        this.clock = new LiveClock(2 * protocolPeriodNanos, nowNanos);
         this.startedNanos = nowNanos;
-        this.changedNanos = nowNanos;
+        this.lastChangeNanos = nowNanos;
     }
 
-    boolean keeps(Rule rule) {
+    boolean isEnabled(SwimRule rule) {
         return rules.contains(rule);
     }
 
-    void count(Counter counter) {
-        count(counter, 1);
+    void increment(SwimCounter counter) {
+        increment(counter, 1);
     }
 
-    void count(Counter counter, int by) {
-        counts[counter.ordinal()] += by;
+    void increment(SwimCounter counter, int amount) {
+        counts[counter.ordinal()] += amount;
     }
 
-    long counted(Counter counter) {
+    long counterValue(SwimCounter counter) {
         return counts[counter.ordinal()];
     }
 
-    Peer peer(NodeId node) {
+    Peer getOrCreatePeer(NodeId node) {
         return peers.computeIfAbsent(node, unknown -> new Peer());
     }
 
     @Nullable
-    Peer knownPeer(NodeId node) {
+    Peer findPeer(NodeId node) {
         return peers.get(node);
     }
 
-    int peers() {
+    int peerCount() {
         return peers.size();
     }
 
-    void forgetPeer(NodeId node) {
+    void removePeer(NodeId node) {
         peers.remove(node);
     }
 
-    void output(Output output) {
+    void emit(SwimOutput output) {
         outputs.add(output);
     }
 
     /** The outputs since the last call. */
-    List<Output> takeOutputs() {
-        List<Output> taken = outputs;
+    List<SwimOutput> drainOutputs() {
+        List<SwimOutput> drained = outputs;
         outputs = new ArrayList<>(2);
-        return taken;
+        return drained;
     }
 
     /** Members that count: this node and those that are alive or suspect. */
     int clusterSize() {
-        return table.reachable() + 1;
+        return table.reachableCount() + 1;
     }
 
     /** How often one node sends one update: {@code ceil(lambda * ceil(ln(n + 1)))} (SWIM section 4.1). */
     int retransmitLimit() {
         int size = clusterSize();
-        if (size != sizeOfLimit) {
-            sizeOfLimit = size;
-            limit = (int) Math.ceil(settings.gossip().retransmits() * Math.ceil(StrictMath.log(size + 1.0)));
+        if (size != clusterSizeOfCachedLimit) {
+            clusterSizeOfCachedLimit = size;
+            cachedRetransmitLimit =
+                    (int) Math.ceil(settings.gossip().retransmits() * Math.ceil(StrictMath.log(size + 1.0)));
         }
-        return limit;
+        return cachedRetransmitLimit;
     }
 
     /**
@@ -127,86 +128,88 @@ final class SwimState {
      * gossip reaches all, {@code log n} to the base of one more than the fan-out, and two ticks more. Without that rule it
      * grows with the decimal logarithm of the cluster's size (Lifeguard section IV.B, alpha).
      */
-    long leastSuspicionNanos() {
+    long minSuspicionTimeoutNanos() {
         int size = clusterSize();
-        if (size != sizeOfLeast) {
-            sizeOfLeast = size;
-            leastSuspicionNanos = leastFor(size);
+        if (size != clusterSizeOfCachedTimeout) {
+            clusterSizeOfCachedTimeout = size;
+            cachedMinSuspicionTimeoutNanos = computeMinSuspicionTimeoutNanos(size);
         }
-        return leastSuspicionNanos;
+        return cachedMinSuspicionTimeoutNanos;
     }
 
-    private long leastFor(int size) {
-        long least = settings.suspicion().least().toNanos();
-        if (!keeps(Rule.REFUTATION_TIME)) {
-            return (long) (least * Math.max(1, StrictMath.log10(size)));
+    private long computeMinSuspicionTimeoutNanos(int size) {
+        long configuredNanos = settings.suspicion().least().toNanos();
+        if (!isEnabled(SwimRule.REFUTATION_TIME)) {
+            return (long) (configuredNanos * Math.max(1, StrictMath.log10(size)));
         }
         double rounds = Math.ceil(StrictMath.log(size)
                         / StrictMath.log(1.0 + settings.gossip().fanout()))
                 + 2;
-        return Math.max(least, (long) (2 * rounds * settings.gossip().interval().toNanos()));
+        return Math.max(configuredNanos, (long)
+                (2 * rounds * settings.gossip().interval().toNanos()));
     }
 
     /** How long to wait for a direct ack of {@code target}, before this node's health stretches it. */
     long probeTimeoutNanos(NodeId target) {
-        long most = settings.probe().mostTimeout().toNanos();
-        if (!keeps(Rule.ADAPTIVE_TIMEOUT)) {
-            return most;
+        long maxTimeoutNanos = settings.probe().mostTimeout().toNanos();
+        if (!isEnabled(SwimRule.ADAPTIVE_TIMEOUT)) {
+            return maxTimeoutNanos;
         }
-        Peer peer = knownPeer(target);
+        Peer peer = findPeer(target);
         if (peer == null) {
-            return most;
+            return maxTimeoutNanos;
         }
         return peer.roundTrips.probeTimeoutNanos(
-                prior, settings.probe().leastTimeout().toNanos(), most);
+                prior, settings.probe().leastTimeout().toNanos(), maxTimeoutNanos);
     }
 
-    /** A message with as much gossip as fits; {@code first} goes before all else and is not counted as sent. */
-    void send(NodeId to, Message message, List<Fact> first) {
-        List<Fact> gossip = new ArrayList<>(first);
-        Fact held = table.find(to);
-        if (held != null) {
-            if (tells(held, message) && !gossip.contains(held)) {
-                gossip.add(held);
+    /** A message with as much gossip as fits; {@code priorityGossip} goes before all else and is not counted as sent. */
+    void send(NodeId to, SwimMessage message, List<MemberState> priorityGossip) {
+        List<MemberState> gossip = new ArrayList<>(priorityGossip);
+        MemberState current = table.find(to);
+        if (current != null) {
+            if (mustIncludeSuspicion(current, message) && !gossip.contains(current)) {
+                gossip.add(current);
             }
-            int hosts = self.node().host().length()
+            int hostBytes = self.node().host().length()
                     + Math.max(self.node().host().length(), to.host().length());
-            int budget = settings.gossip().packetBytes() - HEADER_BYTES - hosts;
-            for (Fact fact : gossip) {
-                budget -= PacketCodec.sizeOf(fact);
+            int budgetBytes = settings.gossip().packetBytes() - HEADER_BYTES - hostBytes;
+            for (MemberState memberState : gossip) {
+                budgetBytes -= PacketCodec.maxEncodedSize(memberState);
             }
-            if (!updates.isEmpty() && budget > 0) {
+            if (!gossipQueue.isEmpty() && budgetBytes > 0) {
                 int before = gossip.size();
-                updates.take(budget, retransmitLimit(), gossip);
-                count(Counter.RUMORS_SENT, gossip.size() - before);
+                gossipQueue.fillPacket(budgetBytes, retransmitLimit(), gossip);
+                increment(SwimCounter.RUMORS_SENT, gossip.size() - before);
             }
         }
-        sendBare(to, message, gossip);
+        sendWithoutQueuedGossip(to, message, gossip);
     }
 
-    void send(NodeId to, Message message) {
+    void send(NodeId to, SwimMessage message) {
         send(to, message, List.of());
     }
 
     /** A message with exactly this gossip. */
-    void sendBare(NodeId to, Message message, List<Fact> gossip) {
-        outputs.add(new Output.Send(to, new Packet(self.node(), self.incarnation(), message, gossip)));
+    void sendWithoutQueuedGossip(NodeId to, SwimMessage message, List<MemberState> gossip) {
+        outputs.add(new SwimOutput.Send(to, new Packet(self.node(), self.incarnation(), message, gossip)));
     }
 
     /** Whether {@code message} has to tell its addressee that it is accused (Lifeguard section IV.C, the buddy system). */
-    private boolean tells(Fact held, Message message) {
-        return held.isAccused() && (message instanceof Message.Ping ? keeps(Rule.BUDDY) : keeps(Rule.ECHO));
+    private boolean mustIncludeSuspicion(MemberState current, SwimMessage message) {
+        return current.isSuspectOrUnreachable()
+                && (message instanceof SwimMessage.Ping ? isEnabled(SwimRule.BUDDY) : isEnabled(SwimRule.ECHO));
     }
 
-    Message.Ack ack(long sequence, NodeId subject, NodeId asker) {
-        Fact held = table.find(asker);
-        Optional<Belief> belief = held == null
+    SwimMessage.Ack createAck(long sequence, NodeId subject, NodeId requester) {
+        MemberState current = table.find(requester);
+        Optional<RecipientStatus> recipientStatus = current == null
                 ? Optional.empty()
                 : Optional.of(
-                        keeps(Rule.ACK_BELIEF)
-                                ? new Belief(held.status(), held.incarnation())
-                                : new Belief(Status.ALIVE, 0));
-        return new Message.Ack(sequence, subject, belief, digest());
+                        isEnabled(SwimRule.STATUS_IN_ACK)
+                                ? new RecipientStatus(current.status(), current.incarnation())
+                                : new RecipientStatus(Status.ALIVE, 0));
+        return new SwimMessage.Ack(sequence, subject, recipientStatus, digest());
     }
 
     /** The sum over all that this node believes, itself included. */
@@ -214,61 +217,61 @@ final class SwimState {
         return table.digest() + MemberTable.hash(self);
     }
 
-    /** Passes {@code fact} on by gossip. */
-    void spread(Fact fact) {
-        if (!keeps(Rule.COUNTS_STAY)) {
-            updates.recount();
+    /** Passes {@code memberState} on by gossip. */
+    void queueForGossip(MemberState memberState) {
+        if (!isEnabled(SwimRule.KEEP_TRANSMIT_COUNTS)) {
+            gossipQueue.resetTransmitCounts();
         }
-        updates.add(fact);
+        gossipQueue.add(memberState);
     }
 
-    void worsenHealth(int by) {
-        if (keeps(Rule.LOCAL_HEALTH)) {
-            health.worsen(by);
+    void worsenHealth(int amount) {
+        if (isEnabled(SwimRule.LOCAL_HEALTH)) {
+            health.worsen(amount);
         }
     }
 
     void improveHealth() {
-        if (keeps(Rule.LOCAL_HEALTH)) {
+        if (isEnabled(SwimRule.LOCAL_HEALTH)) {
             health.improve();
         }
     }
 
     /** The run that is held at an address, unless it is gone. */
-    Optional<NodeId> liveAt(ContactPoint address) {
+    Optional<NodeId> findNodeAt(ContactPoint address) {
         if (MemberTable.isSameAddress(address.anyRun(), self.node())) {
             return Optional.of(self.node());
         }
-        Fact held = table.at(address.anyRun());
-        return held == null ? Optional.empty() : Optional.of(held.node());
+        MemberState current = table.findByAddress(address.anyRun());
+        return current == null ? Optional.empty() : Optional.of(current.node());
     }
 
-    List<Fact> pick(int count, Predicate<Fact> fits) {
-        return count == 0 || table.size() == 0 ? List.of() : table.pick(count, random, fits);
+    List<MemberState> pickRandomMembers(int count, Predicate<MemberState> filter) {
+        return count == 0 || table.size() == 0 ? List.of() : table.pickRandom(count, random, filter);
     }
 
-    static boolean isAlive(Fact fact) {
-        return fact.status() == Status.ALIVE;
+    static boolean isAlive(MemberState memberState) {
+        return memberState.status() == Status.ALIVE;
     }
 
     /** What this node has found out about one other at first hand; made when the first probe or answer asks for it. */
     static final class Peer {
         /** After so many probes in a row that only helpers could finish the link counts as down. */
-        static final int BROKEN_AFTER = 2;
+        static final int LINK_DOWN_THRESHOLD = 2;
 
-        final RoundTrips roundTrips = new RoundTrips();
-        final SuspicionLevel level = new SuspicionLevel();
-        int detours;
+        final RoundTripEstimator roundTrips = new RoundTripEstimator();
+        final SuspicionLevel suspicionLevel = new SuspicionLevel();
+        int consecutiveIndirectAcks;
         Link link = Link.UP;
         long unreachableSinceNanos;
-        long askedForFactsNanos;
-        boolean hasAskedForFacts;
+        long lastExchangeRequestNanos;
+        boolean hasRequestedExchange;
     }
 
-    /** How much a node distrusts its own timing: 0 to {@link #WORST} (Lifeguard section IV.A, the local health multiplier). */
+    /** How much a node distrusts its own timing: 0 to {@link #MAX_SCORE} (Lifeguard section IV.A, the local health multiplier). */
     static final class LocalHealth {
         /** Lifeguard's S. */
-        static final int WORST = 8;
+        static final int MAX_SCORE = 8;
 
         private int score;
 
@@ -276,8 +279,8 @@ final class SwimState {
             return score;
         }
 
-        void worsen(int by) {
-            score = Math.min(WORST, score + by);
+        void worsen(int amount) {
+            score = Math.min(MAX_SCORE, score + amount);
         }
 
         void improve() {
@@ -285,7 +288,7 @@ final class SwimState {
         }
 
         /** A duration stretched by the present health, up to nine times. */
-        long stretched(long nanos) {
+        long scale(long nanos) {
             return nanos * (1 + score);
         }
     }

@@ -4,7 +4,7 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
-import dev.muster.membership.swim.Output.Link;
+import dev.muster.membership.swim.SwimOutput.Link;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -21,35 +21,35 @@ public final class SwimView {
     /**
      * How the run that listens at an address now stands.
      *
-     * @param fact what is believed of it; its status is not final
+     * @param memberState what is believed of it; its status is not final
      * @param link whether it is reached without help
      */
-    record Standing(Fact fact, Link link) {}
+    record PeerState(MemberState memberState, Link link) {}
 
-    private final ConcurrentMap<ContactPoint, Standing> standings = new ConcurrentHashMap<>();
-    private final Set<NodeId> cleared = ConcurrentHashMap.newKeySet();
+    private final ConcurrentMap<ContactPoint, PeerState> peerStates = new ConcurrentHashMap<>();
+    private final Set<NodeId> downedNodes = ConcurrentHashMap.newKeySet();
     private volatile boolean isIsolated;
     private volatile MembershipHealth health = MembershipHealth.UNKNOWN;
     private volatile SortedMap<String, Long> counts = Collections.emptySortedMap();
 
     /** How the present run at {@code address} stands; empty when SWIM knows none. */
-    Optional<Standing> at(ContactPoint address) {
-        return Optional.ofNullable(standings.get(address));
+    Optional<PeerState> findByAddress(ContactPoint address) {
+        return Optional.ofNullable(peerStates.get(address));
     }
 
     /** {@code node} is being downed and can act no more. */
-    void cleared(NodeId node) {
-        cleared.add(node);
+    void markDowned(NodeId node) {
+        downedNodes.add(node);
     }
 
     /** Whether {@code node} is being downed. */
-    public boolean isCleared(NodeId node) {
-        return cleared.contains(node);
+    public boolean isDowned(NodeId node) {
+        return downedNodes.contains(node);
     }
 
     /** {@code node} has ended. */
-    void forget(NodeId node) {
-        cleared.remove(node);
+    void unmarkDowned(NodeId node) {
+        downedNodes.remove(node);
     }
 
     /** Whether this node hears nobody. */
@@ -68,31 +68,35 @@ public final class SwimView {
     }
 
     /** All that is known now, by address. */
-    Map<ContactPoint, Standing> standings() {
-        return Collections.unmodifiableMap(standings);
+    Map<ContactPoint, PeerState> peerStates() {
+        return Collections.unmodifiableMap(peerStates);
     }
 
     /** What is believed of the present run at {@code address}; empty when there is none. */
-    public void learn(ContactPoint address, Optional<Fact> present) {
-        Standing held = standings.get(address);
-        if (present.isEmpty()) {
-            standings.remove(address);
+    public void updateMember(ContactPoint address, Optional<MemberState> newState) {
+        PeerState current = peerStates.get(address);
+        if (newState.isEmpty()) {
+            peerStates.remove(address);
         } else {
-            Fact fact = present.get();
-            Link link = held != null && held.fact().node().equals(fact.node()) ? held.link() : Link.UP;
-            standings.put(address, new Standing(fact, link));
+            MemberState memberState = newState.get();
+            Link link = current != null && current.memberState().node().equals(memberState.node())
+                    ? current.link()
+                    : Link.UP;
+            peerStates.put(address, new PeerState(memberState, link));
         }
     }
 
     /** Follows a changed link. */
-    public void learn(NodeId peer, Link link) {
-        standings.computeIfPresent(
+    public void updateLink(NodeId peer, Link link) {
+        peerStates.computeIfPresent(
                 peer.contactPoint(),
-                (address, held) -> held.fact().node().equals(peer) ? new Standing(held.fact(), link) : held);
+                (address, current) -> current.memberState().node().equals(peer)
+                        ? new PeerState(current.memberState(), link)
+                        : current);
     }
 
     /** Follows whether this node hears anyone. */
-    public void learn(Isolation isolation) {
+    public void updateIsolation(Isolation isolation) {
         isIsolated = isolation == Isolation.ISOLATED;
     }
 
@@ -103,14 +107,14 @@ public final class SwimView {
     }
 
     /** SWIM has ended: nothing is known from now on; the counters stay. */
-    void end() {
-        standings.clear();
+    void clear() {
+        peerStates.clear();
         isIsolated = false;
         health = MembershipHealth.UNKNOWN;
     }
 
     /** The verdict as the API names it; a final status has none. */
-    static Optional<PeerHealth.Liveness> livenessOf(Status status) {
+    static Optional<PeerHealth.Liveness> toLiveness(Status status) {
         return switch (status) {
             case ALIVE -> Optional.of(PeerHealth.Liveness.ALIVE);
             case SUSPECT -> Optional.of(PeerHealth.Liveness.SUSPECT);

@@ -7,7 +7,7 @@ package dev.muster.membership.swim;
  * an argument. Not thread safe.
  */
 final class TickSchedule {
-    private final long mostLateNanos;
+    private final long maxLatenessNanos;
     private State state = State.UNSET;
     private long dueNanos;
 
@@ -17,13 +17,13 @@ final class TickSchedule {
         DRAINING
     }
 
-    /** A timer that may be at most {@code mostLateNanos} late. */
-    TickSchedule(long mostLateNanos) {
-        this.mostLateNanos = mostLateNanos;
+    /** A timer that may be at most {@code maxLatenessNanos} late. */
+    TickSchedule(long maxLatenessNanos) {
+        this.maxLatenessNanos = maxLatenessNanos;
     }
 
     /** Whether the timer must be set, to {@link #delayNanos}, so that the machine has its tick at {@code nextTickNanos}. */
-    boolean isToBeSet(long nextTickNanos, long nowNanos) {
+    boolean rescheduleIfEarlier(long nextTickNanos, long nowNanos) {
         long due = nextTickNanos - nowNanos > 0 ? nextTickNanos : nowNanos;
         if (state == State.DRAINING || (state == State.SET && due - dueNanos >= 0)) {
             return false;
@@ -39,14 +39,14 @@ final class TickSchedule {
     }
 
     /** The timer went off: whether in time, so that the tick may come. If not, it comes when the mail has been read. */
-    boolean isInTime(long nowNanos) {
-        boolean isInTime = nowNanos - dueNanos <= mostLateNanos;
-        state = isInTime ? State.UNSET : State.DRAINING;
-        return isInTime;
+    boolean recordFiredAndCheckOnTime(long nowNanos) {
+        boolean isOnTime = nowNanos - dueNanos <= maxLatenessNanos;
+        state = isOnTime ? State.UNSET : State.DRAINING;
+        return isOnTime;
     }
 
     /** The mail has been read, and the tick comes now. */
-    void drained() {
+    void onDrained() {
         state = State.UNSET;
     }
 }

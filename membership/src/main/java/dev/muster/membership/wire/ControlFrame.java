@@ -14,31 +14,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControlFrame implements PriorityMessage, DeadLetterSuppression {
     /** The longest frame that is sent or taken in. Artery itself takes 256 KiB by default. */
-    public static final int MOST_BYTES = 64 * 1024;
+    public static final int MAX_BYTES = 64 * 1024;
 
     private final byte[] bytes;
-    private final @Nullable FrameFault fault;
+    private final @Nullable FrameDropReason dropReason;
 
-    private ControlFrame(byte[] bytes, @Nullable FrameFault fault) {
+    private ControlFrame(byte[] bytes, @Nullable FrameDropReason dropReason) {
         this.bytes = bytes;
-        this.fault = fault;
+        this.dropReason = dropReason;
     }
 
     /**
-     * A frame of 1 to {@link #MOST_BYTES} bytes. They are not copied: they belong to the frame from now on.
+     * A frame of 1 to {@link #MAX_BYTES} bytes. They are not copied: they belong to the frame from now on.
      *
      * @throws IllegalArgumentException if there are none, or too many
      */
     public static ControlFrame of(byte[] bytes) {
-        if (bytes.length < 1 || bytes.length > MOST_BYTES) {
-            throw new IllegalArgumentException("a frame must have 1 to " + MOST_BYTES + " bytes, had " + bytes.length);
+        if (bytes.length < 1 || bytes.length > MAX_BYTES) {
+            throw new IllegalArgumentException("a frame must have 1 to " + MAX_BYTES + " bytes, had " + bytes.length);
         }
         return new ControlFrame(bytes, null);
     }
 
     /** Stands for a frame that was dropped as it arrived, so that the receiver can count it. Never sent. */
-    static ControlFrame dropped(FrameFault fault) {
-        return new ControlFrame(new byte[0], fault);
+    static ControlFrame dropped(FrameDropReason dropReason) {
+        return new ControlFrame(new byte[0], dropReason);
     }
 
     /** What was sent; must not be changed. Empty when the frame was dropped. */
@@ -47,13 +47,13 @@ public final class ControlFrame implements PriorityMessage, DeadLetterSuppressio
     }
 
     /** Why it was dropped as it arrived; empty for a frame that is whole. */
-    public Optional<FrameFault> fault() {
-        return Optional.ofNullable(fault);
+    public Optional<FrameDropReason> dropReason() {
+        return Optional.ofNullable(dropReason);
     }
 
     /** Names the length only: contents are never logged. */
     @Override
     public String toString() {
-        return fault == null ? "ControlFrame[" + bytes.length + " bytes]" : "ControlFrame[" + fault + "]";
+        return dropReason == null ? "ControlFrame[" + bytes.length + " bytes]" : "ControlFrame[" + dropReason + "]";
     }
 }

@@ -22,20 +22,20 @@ public final class ControlFrameSerializer extends SerializerWithStringManifest {
 
     @Override
     public byte[] toBinary(Object message) {
-        if (message instanceof ControlFrame frame && frame.fault().isEmpty()) {
+        if (message instanceof ControlFrame frame && frame.dropReason().isEmpty()) {
             return frame.bytes();
         }
-        throw new IllegalArgumentException("message must be a whole ControlFrame, was " + message);
+        throw new IllegalArgumentException("message must be a ControlFrame that was not dropped, was " + message);
     }
 
     @Override
     public Object fromBinary(byte[] bytes, String manifest) {
         if (!manifest.equals(MANIFEST)) {
-            return ControlFrame.dropped(FrameFault.UNKNOWN_KIND);
-        } else if (bytes.length > ControlFrame.MOST_BYTES) {
-            return ControlFrame.dropped(FrameFault.OVERSIZED);
+            return ControlFrame.dropped(FrameDropReason.UNKNOWN_KIND);
+        } else if (bytes.length > ControlFrame.MAX_BYTES) {
+            return ControlFrame.dropped(FrameDropReason.OVERSIZED);
         } else if (bytes.length == 0) {
-            return ControlFrame.dropped(FrameFault.MALFORMED);
+            return ControlFrame.dropped(FrameDropReason.MALFORMED);
         }
         return ControlFrame.of(bytes);
     }

@@ -25,7 +25,7 @@ public final class ControlTransport {
     private final ExtendedActorSystem system;
     private final Address selfAddress;
     private final List<String> path;
-    private final FrameCounts counts;
+    private final FrameCounters counters;
 
     /** Sends from {@code system} to the actors at {@code /system/<actorName>} of others, and counts what those send here. */
     public ControlTransport(ExtendedActorSystem system, String actorName) {
@@ -37,16 +37,16 @@ public final class ControlTransport {
         this.system = system;
         this.selfAddress = system.provider().getDefaultAddress();
         this.path = List.copyOf(path);
-        this.counts = new FrameCounts(name);
+        this.counters = new FrameCounters(name);
     }
 
     /** Sends {@code frame}, not to be changed afterwards, to the actor of the same name on {@code to}. Never waits. */
     public void send(NodeId to, byte[] frame) {
-        if (frame.length < 1 || frame.length > ControlFrame.MOST_BYTES) {
-            drop(FrameFault.UNSENDABLE, frame.length + " bytes to " + to);
+        if (frame.length < 1 || frame.length > ControlFrame.MAX_BYTES) {
+            recordDrop(FrameDropReason.UNSENDABLE, frame.length + " bytes to " + to);
             return;
         }
-        counts.sent();
+        counters.recordSent();
         ActorPath receiver = RootActorPath.apply(addressOf(to), "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
     }
@@ -59,45 +59,46 @@ public final class ControlTransport {
     /**
      * Reads what arrived; empty when it was dropped, and then it is counted.
      *
-     * @param isOurs whether the frame is of this node's cluster
+     * @param isFromSameCluster whether the frame is of this node's cluster
      * @param decode either may throw {@link MalformedFrameException}, and nothing else
      */
-    public <P> Optional<P> read(ControlFrame frame, Predicate<byte[]> isOurs, Function<byte[], P> decode) {
-        counts.received();
-        if (frame.fault().isPresent()) {
-            drop(frame.fault().get(), "refused when it arrived");
+    public <P> Optional<P> decodeOrDrop(
+            ControlFrame frame, Predicate<byte[]> isFromSameCluster, Function<byte[], P> decode) {
+        counters.recordReceived();
+        if (frame.dropReason().isPresent()) {
+            recordDrop(frame.dropReason().get(), "rejected by the serializer on arrival");
             return Optional.empty();
         }
         try {
-            if (!isOurs.test(frame.bytes())) {
-                drop(FrameFault.OTHER_CLUSTER, frame.bytes().length + " bytes");
+            if (!isFromSameCluster.test(frame.bytes())) {
+                recordDrop(FrameDropReason.OTHER_CLUSTER, frame.bytes().length + " bytes");
                 return Optional.empty();
             }
             return Optional.of(decode.apply(frame.bytes()));
         } catch (MalformedFrameException malformed) {
-            drop(FrameFault.MALFORMED, malformed.getMessage() + ", in " + frame.bytes().length + " bytes");
+            recordDrop(FrameDropReason.MALFORMED, malformed.getMessage() + ", in " + frame.bytes().length + " bytes");
             return Optional.empty();
         }
     }
 
     /** How many frames were sent, received, and dropped for each reason; by name, see {@code SwimMetrics}. */
-    public SortedMap<String, Long> counts() {
-        return counts.byName();
+    public SortedMap<String, Long> counters() {
+        return counters.snapshot();
     }
 
     /**
      * {@code behavior} as the actor that others send frames to. It is told the commands that this process sends it, and
-     * {@code received} of each frame; anything else that reaches it from outside is unhandled.
+     * {@code wrapFrame} of each frame; anything else that reaches it from outside is unhandled.
      */
-    public static <C> Behavior<Object> receiving(
-            Class<C> commands, Behavior<C> behavior, Function<ControlFrame, C> received) {
+    public static <C> Behavior<Object> acceptingFrames(
+            Class<C> commandClass, Behavior<C> behavior, Function<ControlFrame, C> wrapFrame) {
         return Behaviors.transformMessages(
                 Object.class,
                 behavior,
-                builder -> builder.match(ControlFrame.class, received::apply).match(commands, command -> command));
+                builder -> builder.match(ControlFrame.class, wrapFrame::apply).match(commandClass, command -> command));
     }
 
-    private void drop(FrameFault fault, String detail) {
-        counts.dropped(fault, detail, System.nanoTime());
+    private void recordDrop(FrameDropReason reason, String detail) {
+        counters.recordDropped(reason, detail, System.nanoTime());
     }
 }

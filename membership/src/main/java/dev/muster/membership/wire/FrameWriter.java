@@ -10,61 +10,61 @@ import java.util.Arrays;
  */
 @Pure
 public final class FrameWriter {
-    private static final int FIRST_CAPACITY = 64;
-    private static final int LAST_VERSION = 255;
+    private static final int INITIAL_CAPACITY = 64;
+    private static final int MAX_VERSION = 255;
 
-    private byte[] buffer = new byte[FIRST_CAPACITY];
+    private byte[] buffer = new byte[INITIAL_CAPACITY];
     private int size;
 
     /** Starts a frame of {@code version}, 1 to 255. */
     public FrameWriter(int version) {
-        if (version < 1 || version > LAST_VERSION) {
+        if (version < 1 || version > MAX_VERSION) {
             throw new IllegalArgumentException("version must be between 1 and 255, was " + version);
         }
-        write(version);
+        writeByte(version);
     }
 
     /** An unsigned number: 1 byte below 128, at most 10. Negative numbers are written as unsigned 64 bits. */
-    public FrameWriter varint(long value) {
+    public FrameWriter writeVarint(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
-            write((int) (rest & 0x7F) | 0x80);
+            writeByte((int) (rest & 0x7F) | 0x80);
             rest >>>= 7;
         }
-        write((int) rest);
+        writeByte((int) rest);
         return this;
     }
 
     /** A signed number, short when it is near zero. */
-    public FrameWriter zigzag(long value) {
-        return varint((value << 1) ^ (value >> 63));
+    public FrameWriter writeZigzag(long value) {
+        return writeVarint((value << 1) ^ (value >> 63));
     }
 
     /** Eight bytes, big endian: for numbers that use all their bits, such as uids and hashes. */
-    public FrameWriter fixed64(long value) {
+    public FrameWriter writeFixed64(long value) {
         for (int shift = 56; shift >= 0; shift -= 8) {
-            write((int) (value >>> shift));
+            writeByte((int) (value >>> shift));
         }
         return this;
     }
 
     /** Length and content. */
-    public FrameWriter bytes(byte[] value) {
-        varint(value.length);
-        ensure(value.length);
+    public FrameWriter writeBytes(byte[] value) {
+        writeVarint(value.length);
+        ensureCapacity(value.length);
         System.arraycopy(value, 0, buffer, size, value.length);
         size += value.length;
         return this;
     }
 
     /** Length in bytes and UTF-8. */
-    public FrameWriter string(String value) {
-        return bytes(value.getBytes(StandardCharsets.UTF_8));
+    public FrameWriter writeString(String value) {
+        return writeBytes(value.getBytes(StandardCharsets.UTF_8));
     }
 
     /** A node: host, port, uid. */
-    public FrameWriter node(NodeId node) {
-        return string(node.host()).varint(node.port()).fixed64(node.uid());
+    public FrameWriter writeNode(NodeId node) {
+        return writeString(node.host()).writeVarint(node.port()).writeFixed64(node.uid());
     }
 
     /** How many bytes have been written. */
@@ -77,14 +77,14 @@ public final class FrameWriter {
         return Arrays.copyOf(buffer, size);
     }
 
-    private void write(int value) {
-        ensure(1);
+    private void writeByte(int value) {
+        ensureCapacity(1);
         buffer[size++] = (byte) value;
     }
 
-    private void ensure(int more) {
-        if (buffer.length - size < more) {
-            buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(size, more), buffer.length * 2));
+    private void ensureCapacity(int additionalBytes) {
+        if (buffer.length - size < additionalBytes) {
+            buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(size, additionalBytes), buffer.length * 2));
         }
     }
 }

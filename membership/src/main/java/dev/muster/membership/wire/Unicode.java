@@ -19,13 +19,14 @@ public final class Unicode {
     /**
      * Returns the text if it survives a round trip through UTF-8. Use this for identifiers and data.
      *
-     * @param what names the text in the error, as in "an entity id"
+     * @param description names the text in the error, as in "an entity id"
      * @throws IllegalArgumentException if the text contains an unpaired surrogate
      */
-    public static String requireWellFormed(String what, String text) {
+    public static String requireWellFormed(String description, String text) {
         int index = indexOfUnpairedSurrogate(text, 0);
         if (index >= 0) {
-            throw new IllegalArgumentException(what + " must be Unicode, has half a surrogate pair at index " + index);
+            throw new IllegalArgumentException(
+                    description + " must be Unicode, has half a surrogate pair at index " + index);
         }
         return text;
     }

@@ -20,7 +20,7 @@ class HostNameTest {
         "10.0.0.5, 10.0.0.5"
     })
     void an_address_has_one_normal_form(String written, String normal) {
-        assertThat(HostName.normal(new ContactPoint(written, 1))).isEqualTo(new ContactPoint(normal, 1));
+        assertThat(HostName.canonicalize(new ContactPoint(written, 1))).isEqualTo(new ContactPoint(normal, 1));
     }
 
     @ParameterizedTest(name = "{0}, {1} => {2}")
@@ -37,7 +37,7 @@ class HostNameTest {
 
     @ParameterizedTest(name = "{0} => {1}")
     @CsvSource({"node-1, true", "10.0.0.5, true", "::1, true", "node_1, false", "a..b, false", "node.1, false"})
-    void a_node_can_be_known_by_what_fits_into_a_uri(String host, boolean fits) {
-        assertThat(HostName.of(host).fitsUri()).isEqualTo(fits);
+    void accepts_only_hosts_that_are_valid_in_a_uri(String host, boolean fits) {
+        assertThat(HostName.of(host).isValidInUri()).isEqualTo(fits);
     }
 }

@@ -38,7 +38,7 @@ class JudgementTest {
         "'{A, B-, C, D}',    C>B,                 B",
         "'{A, B-, C, D, E}', B>C C>D,             'B, C'",
     })
-    void as_few_go_as_it_takes_for_the_rest_to_reach_each_other(String members, String links, String victims) {
+    void downs_the_fewest_members_that_cover_all_broken_links(String members, String links, String victims) {
         Judgement judgement = judge(members, links, "", "");
 
         assertThat(judgement.verdict()).isEqualTo(Verdict.DOWN_UNREACHABLE);
@@ -46,7 +46,7 @@ class JudgementTest {
     }
 
     @Test
-    void a_ring_of_five_loses_nobody() {
+    void a_ring_of_five_broken_links_downs_no_member() {
         Judgement judgement = judge("{A, B, C, D, E}", "A>B B>C C>D D>E E>A", "", "");
 
         assertThat(judgement.verdict()).isEqualTo(Verdict.KEEP_ALL);
@@ -55,19 +55,19 @@ class JudgementTest {
     }
 
     @Test
-    void two_members_that_do_not_reach_each_other_while_a_third_does_are_a_link_and_who_is_silent_for_all_is_gone() {
+    void downs_an_unreachable_member_and_one_end_of_a_separate_broken_link() {
         assertThat(Sketch.names(judge("{A, B, C, D, E}", "A>E B>E C>D", "", "E").victims()))
                 .isEqualTo("C, E");
     }
 
     @Test
-    void who_is_suspected_goes_with_whoever_does_not_reach_it() {
+    void downs_the_end_of_a_broken_link_that_swim_suspects() {
         assertThat(Sketch.names(judge("{A, B, C, D}", "A>B", "B", "").victims()))
                 .isEqualTo("B");
     }
 
     @Test
-    void the_word_of_who_is_down_does_not_count_and_who_exits_is_left_to_pekko() {
+    void ignores_reports_by_downed_members_and_reports_about_exiting_members() {
         Judgement judgement = judge("{A, B, Cx, D!}", "C>B A>D", "", "BD");
 
         assertThat(judgement).isEqualTo(judge("{A, B, Cx, D!}", "C>A", "", ""));

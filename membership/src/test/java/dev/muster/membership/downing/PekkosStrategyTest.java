@@ -39,18 +39,18 @@ class PekkosStrategyTest {
     }
 
     @Test
-    void keep_majority_departs_by_who_is_down_by_ties_and_by_the_founder() {
+    void keep_majority_differs_from_pekko_only_for_downed_members_ties_and_the_founder() {
         assertThat(departures(new KeepMajority("")))
                 .containsOnlyKeys(Departure.DOWN_COUNTS, Departure.TIE_BY_ALL, Departure.FOUNDER_STAYS);
     }
 
     @Test
-    void static_quorum_departs_by_who_is_down_and_by_who_leaves() {
+    void static_quorum_differs_from_pekko_only_for_downed_and_leaving_members() {
         assertThat(departures(new StaticQuorum(2, ""))).containsOnlyKeys(Departure.DOWN_COUNTS, Departure.WORST_CASE);
     }
 
     @Test
-    void keep_oldest_departs_by_who_is_down_and_by_who_leaves_or_joins() {
+    void keep_oldest_differs_from_pekko_only_for_downed_leaving_and_joining_members() {
         assertThat(departures(new KeepOldest(KeepOldest.IfAlone.DOWN, "")))
                 .containsOnlyKeys(Departure.DOWN_COUNTS, Departure.WORST_CASE);
         assertThat(departures(new KeepOldest(KeepOldest.IfAlone.KEEP, "")))
@@ -58,7 +58,7 @@ class PekkosStrategyTest {
     }
 
     @Test
-    void down_all_does_not_depart() {
+    void down_all_matches_pekko() {
         assertThat(departures(new DownAll())).isEmpty();
     }
 
@@ -70,7 +70,7 @@ class PekkosStrategyTest {
         "static-quorum, '{A, B-} | {C, D+}',     '{C, D} | {A, B!}'",
         "keep-oldest,   '{A, B-, C+} | {D, E}',  '{D, E} | {A, B!}'"
     })
-    void where_we_are_more_careful_pekko_may_keep_both_sides(String name, String one, String other) {
+    void pekko_can_keep_both_sides_in_the_cases_where_muster_is_stricter(String name, String one, String other) {
         Strategy strategy =
                 List.of(new KeepMajority(""), new StaticQuorum(2, ""), new KeepOldest(KeepOldest.IfAlone.DOWN, ""))
                         .stream()

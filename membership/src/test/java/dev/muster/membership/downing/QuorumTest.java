@@ -37,7 +37,7 @@ class QuorumTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("strategies")
-    void two_quorums_share_a_member_whatever_joins_and_leaves_meanwhile(Strategy strategy, int roles) {
+    void any_two_quorums_share_a_member_while_members_join_and_leave(Strategy strategy, int roles) {
         Arrays.fill(quorums, -1);
         for (int seen = 0; seen < views.count(); seen++) {
             if (views.isSeenByAll(seen)) {

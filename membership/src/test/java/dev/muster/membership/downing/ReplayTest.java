@@ -44,30 +44,30 @@ class ReplayTest {
     }
 
     @Test
-    void a_decision_is_told_in_words_with_what_other_strategies_would_have_done() throws IOException {
+    void explains_a_decision_and_what_other_strategies_would_have_done() throws IOException {
         assertThat(replay("started\n" + LINE + "\n")).isZero();
 
         assertThat(told().lines())
                 .containsExactly(
-                        "line 2: a:1 downed c:1, as it was not reached, and could act no more by the word of a quorum."
-                                + " It reached 2 of 3 members.",
+                        "line 2: a:1 downed c:1, as it was unreachable and a quorum confirmed that "
+                                + "its lease had expired. It reached 2 of 3 members.",
                         "  keep-majority: downs c:1",
                         "  static-quorum of 2: downs c:1",
                         "  keep-oldest: downs c:1",
                         "  keep-oldest even if alone: downs c:1",
                         "  keep-referee a:1: downs c:1",
-                        "  down-all: this side ends, and the other one, too",
-                        "  lease-majority: downs c:1 if it acquires the lease, else ends",
-                        "1 decisions, 0 damaged or judged otherwise now");
+                        "  down-all: both sides shut down",
+                        "  lease-majority: downs c:1 if it acquires the external lease, otherwise shuts down",
+                        "1 decisions, 0 malformed or evaluated differently now");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "LOST,     it belongs to a side that does not go on (keep-majority)",
-        "REMOVED,  'too many members had removed it, or might have, for it ever to get a lease again'",
-        "NO_LEASE, no quorum had granted it a lease for too long"
+        "LOST,     it was on the losing side of a partition (keep-majority)",
+        "REMOVED,  'too many members had removed it, or might have, for it to obtain a lease again'",
+        "NO_LEASE, no quorum had renewed its lease for too long"
     })
-    void why_a_node_has_ended_itself_is_told_with_how_many_it_did_not_reach(String ground, String reason)
+    void explains_why_a_node_downed_itself_and_how_many_members_it_reached(String ground, String reason)
             throws IOException {
         String lost = "downing-decision/1 self=c:1#43 ground=" + ground
                 + " victims=c:1#43 strategy=keep-majority/ verdict=DOWN_REACHABLE judged= spared="
@@ -80,23 +80,23 @@ class ReplayTest {
     }
 
     @Test
-    void what_is_judged_otherwise_now_is_said_and_ends_with_one() throws IOException {
+    void a_decision_that_now_evaluates_differently_is_reported_with_exit_code_1() throws IOException {
         assertThat(replay(LINE.replace("b:1#42/UP/2", "b:1#42/DOWN/2"))).isEqualTo(1);
 
-        assertThat(told()).contains("JUDGED OTHERWISE NOW").contains("1 decisions, 1 damaged");
+        assertThat(told()).contains("EVALUATED DIFFERENTLY").contains("1 decisions, 1 malformed");
     }
 
     @Test
-    void a_damaged_line_is_named_and_the_others_are_read() throws IOException {
+    void reports_a_malformed_line_and_continues_with_the_next() throws IOException {
         assertThat(replay(LINE.replace("UP/3", "UP/x") + "\n" + LINE)).isEqualTo(1);
 
         assertThat(told())
-                .contains("line 1: the decision is damaged: members is")
+                .contains("line 1: malformed decision: invalid members")
                 .contains("line 2: a:1 downed c:1");
     }
 
     @Test
-    void a_log_is_read_however_it_was_kept() throws IOException {
+    void reads_colored_json_utf16_and_gzipped_logs() throws IOException {
         byte[] utf16 = ("\ufeff" + LINE + "\r\n").getBytes(StandardCharsets.UTF_16LE);
         for (byte[] log : List.of(
                 ("\u001b[34m" + LINE.replace("INFO", "\u001b[1;32mINFO\u001b[0;39m") + "\u001b[0m")
@@ -113,7 +113,7 @@ class ReplayTest {
 
             assertThat(replay(log)).as(told()).isZero();
 
-            assertThat(told()).startsWith("line 1: a:1 downed c:1").contains("1 decisions, 0 damaged");
+            assertThat(told()).startsWith("line 1: a:1 downed c:1").contains("1 decisions, 0 malformed");
         }
     }
 
@@ -130,36 +130,39 @@ class ReplayTest {
     }
 
     @Test
-    void what_cannot_be_read_is_named() throws IOException {
+    void explains_why_a_file_yields_no_decisions() throws IOException {
         assertThat(replay(new byte[] {0x28, (byte) 0xb5, 0x2f, (byte) 0xfd, 0, 0, 0}))
                 .isEqualTo(2);
         assertThat(run("replay", folder.toString())).isEqualTo(2);
         assertThat(replay("12:00 WARN nothing\n")).isZero();
 
         assertThat(told())
-                .contains("it is packed by zstd; unpack it first", "it is a folder", "no decision is in this log");
+                .contains(
+                        "it is compressed with zstd; decompress it first",
+                        "it is a directory",
+                        "no downing decisions found in this log");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "CRASH,   c:1#43, every strategy: a process that has ended is removed",
-        "REMOVED, a:1#41, every strategy: a node that can get no lease ends"
+        "CRASH,   c:1#43, every strategy: a member whose process has exited is removed",
+        "REMOVED, a:1#41, every strategy: a node that cannot obtain a lease shuts down"
     })
-    void who_was_downed_without_a_strategy_is_not_said_to_be_spared_by_one(String ground, String victim, String line)
-            throws IOException {
+    void a_decision_that_used_no_strategy_is_reported_as_the_same_for_every_strategy(
+            String ground, String victim, String line) throws IOException {
         replay("downing-decision/1 self=a:1#41 ground=" + ground + " victims=" + victim
                 + " strategy=keep-majority/ verdict=KEEP_ALL judged= spared="
                 + " members=a:1#41/UP/1,b:1#42/UP/2,c:1#43/UP/3 accusations= seen=a:1#41,b:1#42,c:1#43 swim="
                 + " isolation=CONNECTED");
 
-        assertThat(told()).contains("  " + line).doesNotContain("nobody");
+        assertThat(told()).contains("  " + line).doesNotContain("no member");
     }
 
     @Test
-    void a_missing_file_and_wrong_arguments_end_with_two() {
+    void a_missing_file_or_wrong_arguments_give_exit_code_2() {
         assertThat(run("replay", folder.resolve("none").toString())).isEqualTo(2);
         assertThat(run()).isEqualTo(2);
 
-        assertThat(told()).contains("there is no file").contains("usage: muster sbr replay FILE");
+        assertThat(told()).contains("file not found").contains("usage: muster sbr replay FILE");
     }
 }

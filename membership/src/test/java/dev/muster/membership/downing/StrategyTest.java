@@ -68,7 +68,7 @@ class StrategyTest {
                 "{A:db, B:db} | {C:web} => downs A, B",
                 "{A, B} | {C} => downs everybody"
             })
-    void keep_majority_of_those_with_the_role_web(String row) {
+    void keep_majority_counting_only_the_role_web(String row) {
         check(new KeepMajority("web"), row);
     }
 
@@ -151,7 +151,7 @@ class StrategyTest {
                 "{A, B:db, E:db} | {C:db, D:db} => downs C, D",
                 "{A, B} | {C, D} => downs everybody"
             })
-    void keep_the_oldest_of_those_with_the_role_db(String row) {
+    void keep_oldest_counting_only_the_role_db(String row) {
         check(new KeepOldest(KeepOldest.IfAlone.DOWN, "db"), row);
     }
 
@@ -166,7 +166,7 @@ class StrategyTest {
                 "{A, B} | {C-, D, E} => downs everybody",
                 "{A, B} | {D, E} => downs everybody"
             })
-    void keep_referee_c_with_at_least_one_more(String row) {
+    void keep_referee_with_referee_c_and_a_minimum_of_two_members(String row) {
         check(new KeepReferee(new ContactPoint("c", 1), 2), row);
         check(new KeepReferee(new ContactPoint("C.", 1), 2), row);
     }
@@ -197,14 +197,15 @@ class StrategyTest {
                 .allSatisfy(
                         side -> assertThat(strategy.decide(sketch.seenBy(side))).isEqualTo(Verdict.DOWN_UNREACHABLE));
         assertThat(sketch.sides().stream()
-                        .filter(side -> strategy.delay(sketch.seenBy(side)).equals(Duration.ofSeconds(2)))
+                        .filter(side ->
+                                strategy.acquireDelay(sketch.seenBy(side)).equals(Duration.ofSeconds(2)))
                         .map(Sketch::names)
                         .collect(Collectors.joining(" | ")))
                 .isEqualTo(parts[1]);
     }
 
     @Test
-    void all_members_together_are_a_quorum_by_any_rule_but_none_of_them_is_when_all_of_them_exit() {
+    void the_whole_cluster_is_always_a_quorum_but_one_member_of_an_exiting_cluster_is_not() {
         Sketch whole = Sketch.of("{A-, B-} | {C!}");
         Sketch exiting = Sketch.of("{A!} | {B!}");
 

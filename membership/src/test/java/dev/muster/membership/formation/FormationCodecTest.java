@@ -17,20 +17,20 @@ class FormationCodecTest {
     private static final FormationCodec CODEC = new FormationCodec("shop");
 
     @Test
-    void every_message_comes_back() {
-        for (Message message : messages()) {
+    void every_message_survives_a_round_trip() {
+        for (FormationMessage message : messages()) {
             Packet packet = new Packet(FROM, message);
 
             byte[] frame = CODEC.encode(packet);
 
             assertThat(CODEC.decode(frame)).isEqualTo(packet);
-            assertThat(frame.length).isLessThanOrEqualTo(FormationCodec.MOST_BYTES);
+            assertThat(frame.length).isLessThanOrEqualTo(FormationCodec.MAX_BYTES);
         }
     }
 
     @Test
     void fields_of_a_later_version_are_skipped() {
-        for (Message message : messages()) {
+        for (FormationMessage message : messages()) {
             byte[] frame = CODEC.encode(new Packet(FROM, message));
             byte[] later = Arrays.copyOf(frame, frame.length + 5);
             later[0] = 2;
@@ -40,21 +40,21 @@ class FormationCodecTest {
     }
 
     @Test
-    void frames_of_another_cluster_are_known_by_their_first_bytes() {
-        byte[] frame = CODEC.encode(new Packet(FROM, new Message.Invite(1)));
+    void frames_of_another_cluster_are_recognized_by_their_header() {
+        byte[] frame = CODEC.encode(new Packet(FROM, new FormationMessage.Invite(1)));
 
-        assertThat(CODEC.isOurs(frame)).isTrue();
-        assertThat(new FormationCodec("shops").isOurs(frame)).isFalse();
-        assertThat(CODEC.isOurs(new byte[0])).isFalse();
+        assertThat(CODEC.isFromSameCluster(frame)).isTrue();
+        assertThat(new FormationCodec("shops").isFromSameCluster(frame)).isFalse();
+        assertThat(CODEC.isFromSameCluster(new byte[0])).isFalse();
         assertThatThrownBy(() -> new FormationCodec("shops").decode(frame)).isInstanceOf(MalformedFrameException.class);
     }
 
     @Test
-    void truncated_overlong_and_flipped_frames_are_refused_or_are_other_messages() {
+    void truncated_oversized_and_corrupted_frames_are_rejected_or_decode_to_other_messages() {
         SplittableRandom random = new SplittableRandom(1);
         int refused = 0;
         for (int round = 0; round < 20_000; round++) {
-            List<Message> messages = messages();
+            List<FormationMessage> messages = messages();
             byte[] frame = CODEC.encode(new Packet(FROM, messages.get(random.nextInt(messages.size()))));
             byte[] broken = Arrays.copyOf(frame, random.nextInt(2) == 0 ? random.nextInt(frame.length) : frame.length);
             for (int flips = random.nextInt(4); flips > 0 && broken.length > 0; flips--) {
@@ -67,53 +67,54 @@ class FormationCodecTest {
             }
         }
         assertThat(refused).isGreaterThan(10_000);
-        assertThatThrownBy(() -> CODEC.decode(new byte[FormationCodec.MOST_BYTES + 1]))
+        assertThatThrownBy(() -> CODEC.decode(new byte[FormationCodec.MAX_BYTES + 1]))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("at most 1024 bytes");
     }
 
     @Test
-    void every_standing_comes_back_and_nothing_else_is_one() {
-        for (Standing.Kind kind : Standing.Kind.values()) {
-            Standing standing = new Standing(kind, kind.hasCluster() ? Long.MIN_VALUE + 3 : 0, Standing.Lease.UNTOLD);
-            byte[] bytes = standing.toBytes();
+    void every_advertised_state_survives_a_round_trip_and_invalid_bytes_are_rejected() {
+        for (AdvertisedState.Kind kind : AdvertisedState.Kind.values()) {
+            AdvertisedState advertisedState = new AdvertisedState(
+                    kind, kind.hasCluster() ? Long.MIN_VALUE + 3 : 0, AdvertisedState.LeaseStatus.UNKNOWN);
+            byte[] bytes = advertisedState.toBytes();
 
-            assertThat(bytes).hasSize(Standing.BYTES);
-            assertThat(Standing.parse(bytes)).hasValue(standing);
-            assertThat(Standing.parse(Arrays.copyOf(bytes, 20))).hasValue(standing);
-            assertThat(Standing.parse(Arrays.copyOf(bytes, 8))).isEmpty();
+            assertThat(bytes).hasSize(AdvertisedState.MIN_BYTES);
+            assertThat(AdvertisedState.parse(bytes)).hasValue(advertisedState);
+            assertThat(AdvertisedState.parse(Arrays.copyOf(bytes, 20))).hasValue(advertisedState);
+            assertThat(AdvertisedState.parse(Arrays.copyOf(bytes, 8))).isEmpty();
         }
-        assertThat(Standing.parse(new byte[0])).isEmpty();
-        assertThat(Standing.parse(new byte[9])).isEmpty();
+        assertThat(AdvertisedState.parse(new byte[0])).isEmpty();
+        assertThat(AdvertisedState.parse(new byte[9])).isEmpty();
         byte[] memberOfNothing = new byte[9];
-        memberOfNothing[0] = Standing.member(1).toBytes()[0];
-        assertThat(Standing.parse(memberOfNothing)).isEmpty();
+        memberOfNothing[0] = AdvertisedState.member(1).toBytes()[0];
+        assertThat(AdvertisedState.parse(memberOfNothing)).isEmpty();
     }
 
     @Test
-    void a_lease_stands_behind_what_earlier_releases_read() {
-        for (Standing.Lease lease : Standing.Lease.values()) {
-            Standing standing = Standing.member(3, lease);
-            byte[] bytes = standing.toBytes();
+    void the_lease_byte_follows_the_bytes_that_earlier_versions_read() {
+        for (AdvertisedState.LeaseStatus lease : AdvertisedState.LeaseStatus.values()) {
+            AdvertisedState advertisedState = AdvertisedState.member(3, lease);
+            byte[] bytes = advertisedState.toBytes();
 
-            assertThat(Standing.parse(bytes)).hasValue(standing);
-            assertThat(Arrays.copyOf(bytes, Standing.BYTES))
-                    .isEqualTo(Standing.member(3).toBytes());
+            assertThat(AdvertisedState.parse(bytes)).hasValue(advertisedState);
+            assertThat(Arrays.copyOf(bytes, AdvertisedState.MIN_BYTES))
+                    .isEqualTo(AdvertisedState.member(3).toBytes());
         }
     }
 
-    private static List<Message> messages() {
-        List<Message> messages = new ArrayList<>();
-        messages.add(new Message.Ask(Long.MIN_VALUE, Integer.MAX_VALUE, 1_000));
-        for (Message.Maturity maturity : Message.Maturity.values()) {
-            messages.add(new Message.Vote(-1, maturity));
+    private static List<FormationMessage> messages() {
+        List<FormationMessage> messages = new ArrayList<>();
+        messages.add(new FormationMessage.VoteRequest(Long.MIN_VALUE, Integer.MAX_VALUE, 1_000));
+        for (FormationMessage.Maturity maturity : FormationMessage.Maturity.values()) {
+            messages.add(new FormationMessage.Vote(-1, maturity));
         }
-        for (Message.Reason reason : Message.Reason.values()) {
-            messages.add(new Message.Refuse(7, reason, new NodeId("h".repeat(255), 1, 0)));
+        for (FormationMessage.RejectionReason reason : FormationMessage.RejectionReason.values()) {
+            messages.add(new FormationMessage.Rejection(7, reason, new NodeId("h".repeat(255), 1, 0)));
         }
-        messages.add(new Message.Release(1));
-        messages.add(new Message.Invite(2));
-        messages.add(new Message.Confirm(3));
+        messages.add(new FormationMessage.Release(1));
+        messages.add(new FormationMessage.Invite(2));
+        messages.add(new FormationMessage.Confirm(3));
         return messages;
     }
 }

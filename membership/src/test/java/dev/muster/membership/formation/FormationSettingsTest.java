@@ -15,7 +15,7 @@ class FormationSettingsTest {
 
     @ParameterizedTest(name = "{0} listed => {1}")
     @CsvSource({"1, 1", "2, 2", "3, 2", "4, 3", "5, 3"})
-    void a_list_calls_for_more_than_half_of_it(int listed, int initialNodes) {
+    void initial_nodes_defaults_to_a_majority_of_a_fixed_list(int listed, int initialNodes) {
         TreeSet<ContactPoint> contacts = new TreeSet<>();
         for (int port = 1; port <= listed; port++) {
             contacts.add(new ContactPoint("a", port));
@@ -26,14 +26,14 @@ class FormationSettingsTest {
     }
 
     @Test
-    void other_sources_have_no_default() {
+    void initial_nodes_has_no_default_for_other_sources() {
         assertThatThrownBy(() -> FormationSettings.defaultInitialNodes(NAME))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("initialNodes must be given for contact points from DNS or a file");
     }
 
     @Test
-    void a_cluster_must_outlast_the_attempt_that_forms_it() {
+    void confirm_within_must_be_at_least_four_attempt_timeouts() {
         Duration second = Duration.ofSeconds(1);
 
         assertThatThrownBy(() -> new FormationSettings(NAME, 2, second, Duration.ofMillis(3_999), second, second))

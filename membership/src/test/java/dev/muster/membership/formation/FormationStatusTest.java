@@ -12,11 +12,11 @@ class FormationStatusTest {
     private final FormationStatus status = new FormationStatus(elsewhere::add);
 
     @Test
-    void who_waits_for_the_end_is_told_the_first_reason_and_on_another_thread() {
+    void dissolved_completes_with_the_first_reason_on_another_thread() {
         CompletableFuture<String> end = status.dissolved().toCompletableFuture();
 
-        status.dissolved("gave its cluster up");
-        status.dissolved("stopped");
+        status.markDissolved("gave its cluster up");
+        status.markDissolved("stopped");
 
         assertThat(end).isNotDone();
         elsewhere.remove().run();

@@ -37,7 +37,7 @@ class BusyApplicationTest {
 
     @Test
     @Tag("slow")
-    void a_dead_member_is_found_out_and_told_of() throws Exception {
+    void a_dead_member_is_detected_and_reported_while_the_application_is_busy() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, ON_PROOF);
         NodeId dead = PlainNodes.nodeOf(cluster.get(2));
         Membership membership = Membership.start(Adapter.toTyped(cluster.get(0)));
@@ -53,7 +53,7 @@ class BusyApplicationTest {
     }
 
     @Test
-    void a_node_finds_its_cluster() {
+    void a_node_joins_its_cluster_while_the_application_is_busy() {
         ActorSystem system = nodes.start(PlainNodes.ADOPTED);
         NodeId self = PlainNodes.nodeOf(system);
         application.block(system);

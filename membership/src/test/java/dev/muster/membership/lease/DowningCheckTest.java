@@ -27,7 +27,7 @@ class DowningCheckTest {
                 "hosts-ask-for-lease = on",
                 "lan.lease = 5s"
             })
-    void nodes_that_would_decide_differently_do_not_join(String setting) {
+    void rejects_a_join_between_nodes_with_different_downing_settings(String setting) {
         Config there = with(CHOSEN + "muster.downing." + setting);
 
         assertThat(check(there, with(CHOSEN))).isInstanceOf(Invalid.class);
@@ -36,7 +36,7 @@ class DowningCheckTest {
     }
 
     @Test
-    void the_former_name_means_the_same() {
+    void the_provider_alias_is_compatible_with_the_current_class_name() {
         Config former = with(CHOSEN.replace(".lease.", ".internal."));
 
         assertThat(check(former, with(CHOSEN))).isEqualTo(Valid.getInstance());
@@ -44,7 +44,7 @@ class DowningCheckTest {
     }
 
     @Test
-    void where_another_resolver_is_chosen_a_node_joins_those_that_know_nothing_of_this_one() {
+    void a_node_with_another_resolver_can_join_nodes_without_muster_settings() {
         Config without = ConfigFactory.parseString("pekko.cluster.downing-provider-class = \"\"");
 
         assertThat(check(without, with(""))).isEqualTo(Valid.getInstance());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.lease.DowningCodec.Packet;
-import dev.muster.membership.lease.Message.Claim;
-import dev.muster.membership.lease.Message.RemainingLease;
+import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
@@ -22,8 +22,8 @@ class DowningCodecTest {
     private static final DowningCodec CODEC = new DowningCodec("shop");
 
     @Test
-    void every_message_comes_back() {
-        for (Message message : messages()) {
+    void every_message_round_trips() {
+        for (LeaseMessage message : messages()) {
             Packet packet = new Packet(FROM, message);
 
             assertThat(CODEC.decode(CODEC.encode(packet))).isEqualTo(packet);
@@ -34,14 +34,15 @@ class DowningCodecTest {
     void the_longest_message_fits_a_frame_of_the_transport() {
         NodeId longName =
                 new NodeId("a-pod-with-a-rather-long-name.in-some-namespace.svc.cluster.example.com", 65_535, -1);
-        Message message = new Message.Renew(Long.MAX_VALUE, Collections.nCopies(Message.MOST_NODES, claim(longName)));
+        LeaseMessage message =
+                new LeaseMessage.Renew(Long.MAX_VALUE, Collections.nCopies(LeaseMessage.MAX_NODES, claim(longName)));
 
         assertThat(CODEC.encode(new Packet(longName, message)).length).isLessThan(64 * 1024);
     }
 
     @Test
     void fields_of_a_later_version_are_skipped() {
-        for (Message message : messages()) {
+        for (LeaseMessage message : messages()) {
             byte[] frame = CODEC.encode(new Packet(FROM, message));
             byte[] later = Arrays.copyOf(frame, frame.length + 5);
             later[0] = 2;
@@ -51,23 +52,23 @@ class DowningCodecTest {
     }
 
     @Test
-    void frames_of_another_cluster_are_known_by_their_first_bytes() {
+    void frames_of_another_cluster_are_recognized_by_their_header() {
         byte[] frame = CODEC.encode(new Packet(FROM, messages().get(0)));
 
-        assertThat(CODEC.isOurs(frame)).isTrue();
-        assertThat(new DowningCodec("shops").isOurs(frame)).isFalse();
-        assertThat(CODEC.isOurs(new byte[0])).isFalse();
+        assertThat(CODEC.isFromThisCluster(frame)).isTrue();
+        assertThat(new DowningCodec("shops").isFromThisCluster(frame)).isFalse();
+        assertThat(CODEC.isFromThisCluster(new byte[0])).isFalse();
         assertThatThrownBy(() -> new DowningCodec("shops").decode(frame)).isInstanceOf(MalformedFrameException.class);
     }
 
     @Test
-    void a_count_that_the_frame_cannot_hold_is_refused_before_anything_is_made_of_it() {
+    void a_count_larger_than_the_frame_is_rejected_before_allocation() {
         byte[] frame = new FrameWriter(1)
-                .string("shop")
-                .node(FROM)
-                .varint(1)
-                .varint(1)
-                .varint(Message.MOST_NODES)
+                .writeString("shop")
+                .writeNode(FROM)
+                .writeVarint(1)
+                .writeVarint(1)
+                .writeVarint(LeaseMessage.MAX_NODES)
                 .toBytes();
 
         assertThatThrownBy(() -> CODEC.decode(frame))
@@ -76,11 +77,11 @@ class DowningCodecTest {
     }
 
     @Test
-    void truncated_and_flipped_frames_are_refused_or_are_other_messages() {
+    void truncated_or_corrupted_frames_are_rejected_or_decode_to_another_message() {
         SplittableRandom random = new SplittableRandom(1);
         int refused = 0;
         for (int round = 0; round < 20_000; round++) {
-            List<Message> messages = messages();
+            List<LeaseMessage> messages = messages();
             byte[] frame = CODEC.encode(new Packet(FROM, messages.get(random.nextInt(messages.size()))));
             byte[] broken = Arrays.copyOf(frame, random.nextInt(2) == 0 ? random.nextInt(frame.length) : frame.length);
             for (int flips = random.nextInt(4); flips > 0 && broken.length > 0; flips--) {
@@ -95,22 +96,22 @@ class DowningCodecTest {
         assertThat(refused).isGreaterThan(10_000);
     }
 
-    private static List<Message> messages() {
+    private static List<LeaseMessage> messages() {
         List<Claim> claims = new ArrayList<>();
         for (Claim.Kind kind : Claim.Kind.values()) {
             claims.add(new Claim(OTHER, kind));
         }
         return List.of(
-                new Message.Renew(1, List.of()),
-                new Message.Renew(Long.MAX_VALUE, claims),
-                new Message.Vote(1, Message.Grant.REFUSED, List.of()),
-                new Message.Vote(
+                new LeaseMessage.Renew(1, List.of()),
+                new LeaseMessage.Renew(Long.MAX_VALUE, claims),
+                new LeaseMessage.Vote(1, LeaseMessage.Grant.DENIED, List.of()),
+                new LeaseMessage.Vote(
                         2,
-                        Message.Grant.GRANTED,
-                        List.of(new RemainingLease(OTHER, 0), new RemainingLease(FROM, RemainingLease.MOST_NANOS))));
+                        LeaseMessage.Grant.GRANTED,
+                        List.of(new RemainingLease(OTHER, 0), new RemainingLease(FROM, RemainingLease.MAX_NANOS))));
     }
 
     private static Claim claim(NodeId node) {
-        return new Claim(node, Claim.Kind.ACCUSED);
+        return new Claim(node, Claim.Kind.UNREACHABLE);
     }
 }

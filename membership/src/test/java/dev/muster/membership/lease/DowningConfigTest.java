@@ -19,21 +19,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DowningConfigTest {
     @Test
-    void the_defaults_that_operators_read_are_those_of_the_settings() {
+    void the_defaults_in_reference_conf_match_those_in_the_code() {
         assertThat(settings("profile = local, hosts-ask-for-lease = on")).isEqualTo(local());
         assertThat(settings("profile = lan, hosts-ask-for-lease = on")).isEqualTo(DowningSettings.lan());
         assertThat(settings("profile = wan, hosts-ask-for-lease = on")).isEqualTo(wan());
     }
 
     @Test
-    void the_profile_is_that_of_failure_detection_unless_another_is_set() {
+    void the_profile_defaults_to_the_swim_profile() {
         Config local = with("muster.swim.profile = local, muster.downing.hosts-ask-for-lease = on");
 
         assertThat(DowningConfig.of(local).settings()).isEqualTo(local());
     }
 
     @Test
-    void where_hosts_do_not_ask_for_the_lease_a_node_that_loses_it_stops_at_once_and_its_place_stays_empty_meanwhile() {
+    void without_lease_checks_a_losing_node_stops_at_once_and_a_removal_margin_applies() {
         DowningConfig plain = DowningConfig.of(with("muster.downing.stop-within = 7s"));
         DowningConfig asking = DowningConfig.of(with("muster.downing.hosts-ask-for-lease = on"));
 
@@ -44,7 +44,7 @@ class DowningConfigTest {
     }
 
     @Test
-    void a_lease_outside_of_the_cluster_says_nothing_about_members_so_their_places_stay_empty_for_a_while() {
+    void lease_majority_always_uses_a_removal_margin() {
         DowningConfig config = DowningConfig.of(
                 with("muster.downing { strategy = lease-majority, hosts-ask-for-lease = on, stop-within = 9s }"));
 
@@ -80,7 +80,7 @@ class DowningConfigTest {
                 "lan.stable-after = -1s | muster.downing.lan.stable-after must not be negative, was -1000 ms",
                 "stop-within = soon | muster.downing.stop-within"
             })
-    void a_wrong_value_is_refused_with_its_key_its_value_and_what_is_allowed(String setting, String sentence) {
+    void an_invalid_value_is_rejected_with_its_key_its_value_and_the_allowed_range(String setting, String sentence) {
         Config config = with("muster.downing { " + setting + " }");
 
         assertThatThrownBy(() -> DowningConfig.of(config))

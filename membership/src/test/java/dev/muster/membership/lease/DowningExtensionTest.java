@@ -3,7 +3,7 @@ package dev.muster.membership.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.downing.Decision;
-import dev.muster.membership.downing.DecisionText;
+import dev.muster.membership.downing.DecisionLogFormat;
 import dev.muster.membership.swim.PlainNodes;
 import dev.muster.membership.swim.SwimExtension;
 import java.util.List;
@@ -30,16 +30,16 @@ class DowningExtensionTest {
     }
 
     @Test
-    void listeners_may_take_their_time_and_throw_and_are_told_all_decisions_in_order() {
+    void slow_or_failing_listeners_still_receive_all_decisions_in_order() {
         List<Decision> heard = new CopyOnWriteArrayList<>();
-        downing.listen(decision -> {
+        downing.addDecisionListener(decision -> {
             awaitRelease();
             throw new AssertionError("planted");
         });
-        downing.listen(heard::add);
+        downing.addDecisionListener(heard::add);
 
-        downing.decided(decision("b"));
-        downing.decided(decision("c"));
+        downing.publishDecision(decision("b"));
+        downing.publishDecision(decision("c"));
 
         assertThat(downing.decisions()).hasSize(2);
         assertThat(heard).isEmpty();
@@ -50,14 +50,14 @@ class DowningExtensionTest {
     }
 
     @Test
-    void a_listener_hears_nothing_that_was_decided_before_it_came() {
+    void a_listener_does_not_receive_decisions_made_before_it_was_added() {
         List<Decision> heard = new CopyOnWriteArrayList<>();
-        downing.listen(decision -> awaitRelease());
-        downing.decided(decision("b"));
-        downing.decided(decision("c"));
+        downing.addDecisionListener(decision -> awaitRelease());
+        downing.publishDecision(decision("b"));
+        downing.publishDecision(decision("c"));
 
-        downing.listen(heard::add);
-        downing.decided(decision("d"));
+        downing.addDecisionListener(heard::add);
+        downing.publishDecision(decision("d"));
         released.countDown();
 
         Awaitility.await()
@@ -67,28 +67,29 @@ class DowningExtensionTest {
     }
 
     @Test
-    void who_waits_for_a_lease_does_not_wait_for_the_others_who_do() {
+    void callers_waiting_for_the_first_lease_do_not_block_each_other() {
         DowningExtension leased = leased();
         CompletableFuture<Void> before =
-                leased.granted().thenRun(this::awaitRelease).toCompletableFuture();
-        CompletableFuture<Void> quick = leased.granted().thenRun(() -> {}).toCompletableFuture();
+                leased.whenFirstLeaseGranted().thenRun(this::awaitRelease).toCompletableFuture();
+        CompletableFuture<Void> quick =
+                leased.whenFirstLeaseGranted().thenRun(() -> {}).toCompletableFuture();
         CompletableFuture<Void> after =
-                leased.granted().thenRun(this::awaitRelease).toCompletableFuture();
+                leased.whenFirstLeaseGranted().thenRun(this::awaitRelease).toCompletableFuture();
 
-        leased.lasts(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
+        leased.setLeaseExpiry(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
 
         assertThat(quick).succeedsWithin(1, TimeUnit.MINUTES);
         assertThat(Stream.of(before, after)).noneMatch(CompletableFuture::isDone);
     }
 
     @Test
-    void who_waits_for_a_lease_or_for_the_end_of_others_goes_on_elsewhere() {
+    void lease_and_fencing_callbacks_run_on_another_thread() {
         DowningExtension leased = leased();
-        CompletableFuture<Thread> granted = onwards(leased.granted());
-        leased.othersLast(System.nanoTime() + TimeUnit.SECONDS.toNanos(2));
-        CompletableFuture<Thread> ended = onwards(leased.othersEnded());
+        CompletableFuture<Thread> granted = onwards(leased.whenFirstLeaseGranted());
+        leased.extendRemovedLeaseExpiry(System.nanoTime() + TimeUnit.SECONDS.toNanos(2));
+        CompletableFuture<Thread> ended = onwards(leased.whenRemovedMembersFenced());
 
-        leased.lasts(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
+        leased.setLeaseExpiry(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
 
         assertThat(Stream.of(granted, ended))
                 .allSatisfy(thread -> assertThat(thread)
@@ -119,7 +120,7 @@ class DowningExtensionTest {
     }
 
     private static Decision decision(String victim) {
-        return DecisionText.read("downing-decision/1 self=a:1#41 ground=CRASH victims=" + victim + ":1#43"
+        return DecisionLogFormat.parse("downing-decision/1 self=a:1#41 ground=CRASH victims=" + victim + ":1#43"
                         + " strategy=keep-majority/ verdict=DOWN_UNREACHABLE judged= spared= members= accusations= seen= swim="
                         + " isolation=CONNECTED")
                 .orElseThrow();

@@ -1,7 +1,7 @@
 package dev.muster.membership.lease;
 
-import static dev.muster.membership.lease.Message.Grant.GRANTED;
-import static dev.muster.membership.lease.Message.Grant.REFUSED;
+import static dev.muster.membership.lease.LeaseMessage.Grant.DENIED;
+import static dev.muster.membership.lease.LeaseMessage.Grant.GRANTED;
 import static dev.muster.membership.lease.NodeUnderTest.A;
 import static dev.muster.membership.lease.NodeUnderTest.B;
 import static dev.muster.membership.lease.NodeUnderTest.C;
@@ -13,9 +13,9 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Sketch;
-import dev.muster.membership.lease.Deaths.Port;
-import dev.muster.membership.lease.Message.Claim;
-import dev.muster.membership.lease.Message.RemainingLease;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.swim.Isolation;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /** What A answers when B and C ask for leases. Times are nanoseconds; 100 after a grant the lease has certainly ended. */
 class LeaseGrantorTest {
-    private final Deaths deaths = new Deaths(10);
-    private final LeaseGrantor grantor = new LeaseGrantor(A, deaths, new Electorate(A, Set.of()), 100, 0);
+    private final DeadMemberTracker deadMembers = new DeadMemberTracker(10);
+    private final LeaseGrantor grantor = new LeaseGrantor(A, deadMembers, new RecordedVoters(A, Set.of()), 100, 0);
     private final SortedMap<NodeId, Long> numbers = new TreeMap<>();
     private final SortedSet<NodeId> out = new TreeSet<>();
     private Picture picture = Picture.EMPTY;
@@ -45,24 +45,24 @@ class LeaseGrantorTest {
                 Collections.emptySortedSet(),
                 Collections.emptySortedMap(),
                 Isolation.CONNECTED);
-        grantor.look(now, picture, next);
+        grantor.onViewChanged(now, picture, next);
         picture = next;
     }
 
-    private List<Output> asks(long now, NodeId from, Claim... claims) {
-        List<Output> outputs = new ArrayList<>();
+    private List<DowningOutput> asks(long now, NodeId from, Claim... claims) {
+        List<DowningOutput> outputs = new ArrayList<>();
         long number = numbers.merge(from, 1L, Long::sum);
-        grantor.renewed(now, from, new Message.Renew(number, List.of(claims)), out, outputs);
+        grantor.onRenewal(now, from, new LeaseMessage.Renew(number, List.of(claims)), out, outputs);
         return outputs;
     }
 
     @Test
-    void it_grants_and_says_how_long_the_last_lease_of_a_claimed_member_may_last() {
+    void a_vote_grants_the_lease_and_reports_the_remaining_lease_of_a_claimed_member() {
         asks(1_000, C);
 
-        assertThat(asks(1_030, B, claim(C, Claim.Kind.ACCUSED)))
+        assertThat(asks(1_030, B, claim(C, Claim.Kind.UNREACHABLE)))
                 .containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, 70)));
-        assertThat(asks(1_030, C)).containsExactly(vote(C, 2, REFUSED));
+        assertThat(asks(1_030, C)).containsExactly(vote(C, 2, DENIED));
     }
 
     @Test
@@ -77,14 +77,14 @@ class LeaseGrantorTest {
     void a_change_of_the_voters_counts_as_a_grant_to_all() {
         look(1_000, "{A, B, C}");
 
-        assertThat(asks(1_040, B, claim(C, Claim.Kind.ACCUSED)))
+        assertThat(asks(1_040, B, claim(C, Claim.Kind.UNREACHABLE)))
                 .containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, 60)));
     }
 
     @Test
-    void a_claim_ends_when_it_is_taken_back() {
-        asks(0, B, claim(C, Claim.Kind.ACCUSED));
-        assertThat(asks(1_000_000, C)).containsExactly(vote(C, 1, REFUSED));
+    void a_claim_ends_when_it_is_withdrawn() {
+        asks(0, B, claim(C, Claim.Kind.UNREACHABLE));
+        assertThat(asks(1_000_000, C)).containsExactly(vote(C, 1, DENIED));
 
         asks(1_000_000, B);
 
@@ -92,48 +92,49 @@ class LeaseGrantorTest {
     }
 
     @Test
-    void a_claim_ends_when_its_author_is_a_member_no_more() {
-        asks(0, B, claim(C, Claim.Kind.ACCUSED));
+    void a_claim_ends_when_the_claimant_is_removed() {
+        asks(0, B, claim(C, Claim.Kind.UNREACHABLE));
 
-        grantor.retain(List.of(A, C));
+        grantor.retainMembers(List.of(A, C));
 
         assertThat(asks(0, C)).containsExactly(vote(C, 1, GRANTED));
     }
 
     @Test
-    void who_is_claimed_may_take_claims_back_and_make_none() {
-        asks(0, C, claim(B, Claim.Kind.ACCUSED));
+    void a_claimed_member_may_withdraw_claims_but_not_make_new_ones() {
+        asks(0, C, claim(B, Claim.Kind.UNREACHABLE));
 
-        assertThat(asks(0, B, claim(C, Claim.Kind.ACCUSED))).containsExactly(vote(B, 1, REFUSED));
+        assertThat(asks(0, B, claim(C, Claim.Kind.UNREACHABLE))).containsExactly(vote(B, 1, DENIED));
         assertThat(asks(0, C)).containsExactly(vote(C, 2, GRANTED));
     }
 
     @Test
-    void who_is_out_by_the_word_of_somebody_who_is_gone_gets_nothing() {
+    void a_victim_inherited_from_a_removed_member_gets_no_lease() {
         out.add(C);
 
-        assertThat(asks(0, C, claim(B, Claim.Kind.ACCUSED))).containsExactly(vote(C, 1, REFUSED));
+        assertThat(asks(0, C, claim(B, Claim.Kind.UNREACHABLE))).containsExactly(vote(C, 1, DENIED));
         assertThat(asks(0, B)).containsExactly(vote(B, 1, GRANTED));
     }
 
     @Test
-    void it_tries_the_port_itself_before_it_believes_in_a_death() {
-        assertThat(asks(0, B, claim(C, Claim.Kind.DEAD))).containsExactly(new Output.Try(C), vote(B, 1, GRANTED));
-        deaths.tried(0, C, Port.REFUSED);
+    void a_voter_probes_the_port_itself_before_it_accepts_a_claim_of_death() {
+        assertThat(asks(0, B, claim(C, Claim.Kind.DEAD)))
+                .containsExactly(new DowningOutput.ProbePort(C), vote(B, 1, GRANTED));
+        deadMembers.onProbeResult(0, C, PortStatus.REFUSED);
 
-        List<Output> outputs = new ArrayList<>();
-        grantor.died(0, C, out, outputs);
+        List<DowningOutput> outputs = new ArrayList<>();
+        grantor.onDeathConfirmed(0, C, out, outputs);
 
         assertThat(outputs).containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, 0)));
     }
 
     @Test
-    void a_member_that_exits_and_is_not_reached_gets_no_more_leases() {
+    void an_unreachable_exiting_member_gets_no_more_leases() {
         look(0, "{A, B, C!}");
         assertThat(asks(0, C)).containsExactly(vote(C, 1, GRANTED));
 
         look(0, "{A, B} | {C!}");
 
-        assertThat(asks(0, C)).containsExactly(vote(C, 2, REFUSED));
+        assertThat(asks(0, C)).containsExactly(vote(C, 2, DENIED));
     }
 }

@@ -35,7 +35,7 @@ class MusterDowningTest {
     }
 
     @Test
-    void members_have_a_lease_and_a_dead_one_is_removed_on_proof() throws Exception {
+    void members_hold_leases_and_a_member_proven_dead_is_removed() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, DOWNING + PROOF_ONLY);
         ActorSystem first = cluster.get(0);
         NodeId dead = PlainNodes.nodeOf(cluster.get(2));
@@ -46,8 +46,8 @@ class MusterDowningTest {
         nodes.await(() -> PlainNodes.members(first).size() == 2
                 && PlainNodes.members(cluster.get(1)).size() == 2);
         assertThat(PlainNodes.members(first))
-                .noneMatch(
-                        member -> MembershipView.nodeOf(member.uniqueAddress()).equals(dead));
+                .noneMatch(member ->
+                        MembershipView.toNodeId(member.uniqueAddress()).equals(dead));
         nodes.await(() -> leaseOf(first).isValid());
         assertThat(leaseOf(first).othersEnded()).succeedsWithin(1, TimeUnit.MINUTES);
         assertThat(cluster.subList(0, 2))
@@ -60,7 +60,7 @@ class MusterDowningTest {
     }
 
     @Test
-    void a_node_that_leaves_keeps_its_lease_until_it_is_gone_and_has_none_afterwards() throws Exception {
+    void a_leaving_node_keeps_its_lease_until_it_is_removed() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(2, DOWNING + PROOF_ONLY);
         ActorSystem leaving = cluster.get(1);
         NodeLease lease = leaseOf(leaving);
@@ -74,7 +74,7 @@ class MusterDowningTest {
 
     @Test
     @Tag("slow")
-    void a_member_that_is_downed_by_hand_is_removed_as_soon_as_it_has_ended() throws Exception {
+    void a_manually_downed_member_is_removed_as_soon_as_it_has_exited() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, DOWNING + PROOF_ONLY);
         ActorSystem first = cluster.get(0);
 
@@ -86,7 +86,7 @@ class MusterDowningTest {
     }
 
     @Test
-    void a_node_whose_downing_breaks_does_not_stay_without_a_lease_but_stops() throws Exception {
+    void a_node_stops_when_its_downing_actor_fails() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, DOWNING + PROOF_ONLY);
 
         cluster.get(0)
@@ -98,7 +98,7 @@ class MusterDowningTest {
 
     @Test
     @Tag("slow")
-    void in_a_dry_run_nobody_needs_a_lease_and_pekkos_resolver_decides() throws Exception {
+    void in_a_dry_run_no_lease_is_needed_and_pekkos_resolver_decides() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(
                 3, DOWNING + "muster.downing.dry-run = on\npekko.cluster.split-brain-resolver.stable-after = 600s\n");
         ActorSystem first = cluster.get(0);
@@ -112,20 +112,20 @@ class MusterDowningTest {
     }
 
     @Test
-    void in_a_dry_run_nobody_is_reported_as_unavailable_for_what_muster_would_do() {
+    void in_a_dry_run_musters_decisions_do_not_mark_members_as_unavailable() {
         List<ActorSystem> cluster = nodes.startCluster(3, DOWNING + PROOF_ONLY + "muster.downing.dry-run = on\n");
         ActorSystem first = cluster.get(0);
         NodeId member = PlainNodes.nodeOf(cluster.get(2));
 
-        DowningExtension.get(first).ended(member);
+        DowningExtension.get(first).reportProcessExit(member);
 
         nodes.await(() -> !DowningExtension.get(first).decisions().isEmpty());
-        assertThat(SwimAccess.find(first.eventStream()).orElseThrow().view().isCleared(member))
+        assertThat(SwimAccess.find(first.eventStream()).orElseThrow().view().isDowned(member))
                 .isFalse();
     }
 
     @Test
-    void where_another_resolver_is_chosen_every_node_may_always_act() {
+    void with_another_resolver_a_node_may_always_act() {
         ActorSystem system = nodes.start("");
 
         assertThat(leaseOf(system).isValid()).isTrue();

@@ -8,9 +8,9 @@ import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Sketch;
 import dev.muster.membership.downing.Strategy;
-import dev.muster.membership.lease.Deaths.Port;
-import dev.muster.membership.lease.Message.Claim;
-import dev.muster.membership.lease.Message.RemainingLease;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The {@link Downing} of member A among members that exist as node ids only: a test speaks in their names. The lease is 3 s, the guard 500 ms,
+ * The {@link DowningStateMachine} of member A among members that exist as node ids only: a test speaks in their names. The lease is 3 s, the guard 500 ms,
  * a member must be unreachable for 1 s, and a lost node waits 5 s. So a renewal is due each 500 ms.
  */
 public final class NodeUnderTest {
@@ -43,7 +43,7 @@ public final class NodeUnderTest {
     /** Whose port is found open by each attempt. */
     final SortedSet<NodeId> listening = new TreeSet<>();
 
-    Downing downing;
+    DowningStateMachine downing;
 
     private final NodeId self;
     private final SortedMap<NodeId, Long> numbers = new TreeMap<>();
@@ -55,7 +55,7 @@ public final class NodeUnderTest {
 
     NodeUnderTest(NodeId self, Strategy strategy) {
         this.self = self;
-        this.downing = new Downing(
+        this.downing = new DowningStateMachine(
                 self,
                 new DowningSettings(
                         strategy,
@@ -76,7 +76,7 @@ public final class NodeUnderTest {
     }
 
     /** All members of {@code sketch} are seen; those of its other sides are accused by all of the first. */
-    List<Output> look(String sketch) {
+    List<DowningOutput> look(String sketch) {
         Sketch drawn = Sketch.of(sketch);
         SortedSet<Accusation> accusations = new TreeSet<>();
         for (NodeId accuser : drawn.sides().get(0)) {
@@ -85,49 +85,49 @@ public final class NodeUnderTest {
         return look(drawn.census(), accusations);
     }
 
-    List<Output> look(Census census, SortedSet<Accusation> accusations) {
-        return answered(downing.look(
+    List<DowningOutput> look(Census census, SortedSet<Accusation> accusations) {
+        return answered(downing.onViewChanged(
                 now(), new Picture(census, accusations, Collections.emptySortedSet(), statuses, Isolation.CONNECTED)));
     }
 
     /** {@code from} asks for a lease, and claims these. */
-    List<Output> asks(NodeId from, Claim... claims) {
+    List<DowningOutput> asks(NodeId from, Claim... claims) {
         long number = numbers.merge(from, 1L, Long::sum);
-        return answered(downing.receive(now(), from, new Message.Renew(number, List.of(claims))));
+        return answered(downing.receive(now(), from, new LeaseMessage.Renew(number, List.of(claims))));
     }
 
-    List<Output> votes(NodeId from, long number, Message.Grant grant, RemainingLease... remainingLeases) {
-        return answered(downing.receive(now(), from, new Message.Vote(number, grant, List.of(remainingLeases))));
+    List<DowningOutput> votes(NodeId from, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
+        return answered(downing.receive(now(), from, new LeaseMessage.Vote(number, grant, List.of(remainingLeases))));
     }
 
     /** {@code from} tells of a newer record. */
-    List<Output> told(NodeId from, ClusterRecord record) {
-        return answered(downing.receive(now(), from, new Message.Recorded(record)));
+    List<DowningOutput> told(NodeId from, ClusterRecord record) {
+        return answered(downing.receive(now(), from, new LeaseMessage.RecordUpdate(record)));
     }
 
-    List<Output> tried(NodeId node, Port port) {
-        return answered(downing.tried(now(), node, port));
+    List<DowningOutput> tried(NodeId node, PortStatus portStatus) {
+        return answered(downing.onPortProbed(now(), node, portStatus));
     }
 
-    List<Output> parted(NodeId node) {
-        return answered(downing.parted(now(), node));
+    List<DowningOutput> parted(NodeId node) {
+        return answered(downing.onConnectionClosed(now(), node));
     }
 
-    List<Output> quarantined(NodeId by) {
-        return answered(downing.quarantined(now(), by));
+    List<DowningOutput> quarantined(NodeId by) {
+        return answered(downing.onQuarantined(now(), by));
     }
 
-    List<Output> suspended() {
-        return answered(downing.suspended(now()));
+    List<DowningOutput> suspended() {
+        return answered(downing.onMachineSuspended(now()));
     }
 
-    List<Output> ended(NodeId node) {
-        return answered(downing.ended(now(), node));
+    List<DowningOutput> ended(NodeId node) {
+        return answered(downing.onProcessExitReported(now(), node));
     }
 
     /** As in a dry run, in which nobody was downed. */
     void beginAnew() {
-        downing = downing.anew(now());
+        downing = downing.createReplacement(now());
     }
 
     /** Lets time pass without a tick. */
@@ -136,8 +136,8 @@ public final class NodeUnderTest {
     }
 
     /** Ticks each 100 ms; returns all outputs. */
-    List<Output> run(long passed) {
-        List<Output> outputs = new ArrayList<>();
+    List<DowningOutput> run(long passed) {
+        List<DowningOutput> outputs = new ArrayList<>();
         for (long end = millis + passed; millis < end; ) {
             millis += 100;
             outputs.addAll(answered(downing.tick(now())));
@@ -145,42 +145,42 @@ public final class NodeUnderTest {
         return outputs;
     }
 
-    private List<Output> answered(List<Output> outputs) {
-        List<Output> all = new ArrayList<>(outputs);
-        for (Output.Send send : only(Output.Send.class, outputs)) {
-            if (voting.contains(send.to()) && send.message() instanceof Message.Renew renewal) {
+    private List<DowningOutput> answered(List<DowningOutput> outputs) {
+        List<DowningOutput> all = new ArrayList<>(outputs);
+        for (DowningOutput.Send send : only(DowningOutput.Send.class, outputs)) {
+            if (voting.contains(send.to()) && send.message() instanceof LeaseMessage.Renew renewal) {
                 RemainingLease[] remainingLeases = renewal.claims().stream()
                         .map(claim -> new RemainingLease(claim.node(), 0))
                         .toArray(RemainingLease[]::new);
-                all.addAll(votes(send.to(), renewal.number(), Message.Grant.GRANTED, remainingLeases));
+                all.addAll(votes(send.to(), renewal.number(), LeaseMessage.Grant.GRANTED, remainingLeases));
             }
         }
-        for (Output.Try attempt : only(Output.Try.class, outputs)) {
+        for (DowningOutput.ProbePort attempt : only(DowningOutput.ProbePort.class, outputs)) {
             if (listening.contains(attempt.node())) {
-                all.addAll(tried(attempt.node(), Port.OPEN));
+                all.addAll(tried(attempt.node(), PortStatus.OPEN));
             }
         }
         return all;
     }
 
     boolean isEntitled() {
-        return downing.isEntitled(now());
+        return downing.hasLease(now());
     }
 
     NodeId self() {
         return self;
     }
 
-    static <T extends Output> List<T> only(Class<T> kind, List<Output> outputs) {
+    static <T extends DowningOutput> List<T> only(Class<T> kind, List<DowningOutput> outputs) {
         return outputs.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
-    static Output renewal(NodeId to, long number, Claim... claims) {
-        return new Output.Send(to, new Message.Renew(number, List.of(claims)));
+    static DowningOutput renewal(NodeId to, long number, Claim... claims) {
+        return new DowningOutput.Send(to, new LeaseMessage.Renew(number, List.of(claims)));
     }
 
-    static Output vote(NodeId to, long number, Message.Grant grant, RemainingLease... remainingLeases) {
-        return new Output.Send(to, new Message.Vote(number, grant, List.of(remainingLeases)));
+    static DowningOutput vote(NodeId to, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
+        return new DowningOutput.Send(to, new LeaseMessage.Vote(number, grant, List.of(remainingLeases)));
     }
 
     static Claim claim(NodeId node, Claim.Kind kind) {
@@ -188,8 +188,8 @@ public final class NodeUnderTest {
     }
 
     /** Who is downed, and why, in the order in which that happens. */
-    static List<String> downs(List<Output> outputs) {
-        return only(Output.Down.class, outputs).stream()
+    static List<String> downs(List<DowningOutput> outputs) {
+        return only(DowningOutput.Down.class, outputs).stream()
                 .map(down -> down.decision().ground() + " "
                         + Sketch.names(new TreeSet<>(down.decision().victims())))
                 .toList();

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.LeaseMajority;
-import dev.muster.membership.lease.Deaths.Port;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.DowningCandidates.StabilityTimer;
 import dev.muster.membership.lease.LeaseHolder.OwnLease;
-import dev.muster.membership.lease.Message.Claim;
-import dev.muster.membership.lease.Message.RemainingLease;
-import dev.muster.membership.lease.Victims.Calm;
+import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,131 +20,145 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The parts of {@link Downing}, where a single one shows the rule best. Times are nanoseconds. */
+/** The parts of {@link DowningStateMachine}, where a single one shows the rule best. Times are nanoseconds. */
 class PartsTest {
     private static final NodeId A = NodeUnderTest.A;
     private static final NodeId B = NodeUnderTest.B;
     private static final NodeId C = NodeUnderTest.C;
 
     private static SortedMap<NodeId, Claim.Kind> accused(NodeId node) {
-        return new TreeMap<>(Map.of(node, Claim.Kind.ACCUSED));
+        return new TreeMap<>(Map.of(node, Claim.Kind.UNREACHABLE));
     }
 
     @Test
     void the_newest_renewal_with_a_quorum_counts_and_a_late_grant_of_an_older_one_does_not() {
         OwnLease lease = new OwnLease(100, 0);
-        lease.asked(10, 1, A);
-        lease.asked(20, 2, A);
-        lease.asked(30, 3, A);
-        lease.granted(2, B);
+        lease.onRenewalSent(10, 1, A);
+        lease.onRenewalSent(20, 2, A);
+        lease.onRenewalSent(30, 3, A);
+        lease.onGrant(2, B);
 
-        assertThat(lease.count(granters -> granters.size() == 2)).isTrue();
-        lease.granted(1, B);
-        assertThat(lease.count(granters -> granters.size() == 2)).isFalse();
+        assertThat(lease.extendFromNewestQuorum(granters -> granters.size() == 2))
+                .isTrue();
+        lease.onGrant(1, B);
+        assertThat(lease.extendFromNewestQuorum(granters -> granters.size() == 2))
+                .isFalse();
 
-        assertThat(lease.untilNanos()).isEqualTo(120);
-        lease.granted(3, C);
-        assertThat(lease.count(granters -> granters.size() == 2)).isTrue();
-        assertThat(lease.untilNanos()).isEqualTo(130);
+        assertThat(lease.expiryNanos()).isEqualTo(120);
+        lease.onGrant(3, C);
+        assertThat(lease.extendFromNewestQuorum(granters -> granters.size() == 2))
+                .isTrue();
+        assertThat(lease.expiryNanos()).isEqualTo(130);
     }
 
     @Test
-    void who_gives_its_lease_up_does_not_get_it_back_by_an_old_renewal() {
+    void a_late_grant_does_not_revive_a_dropped_lease() {
         OwnLease lease = new OwnLease(100, 0);
-        lease.asked(10, 1, A);
-        lease.extend(110);
+        lease.onRenewalSent(10, 1, A);
+        lease.extendUntil(110);
 
-        lease.end(50);
-        lease.granted(1, B);
+        lease.drop(50);
+        lease.onGrant(1, B);
 
-        assertThat(lease.count(granters -> true)).isFalse();
+        assertThat(lease.extendFromNewestQuorum(granters -> true)).isFalse();
         assertThat(lease.isValid(50)).isFalse();
     }
 
     @Test
-    void a_vote_on_a_claim_that_was_taken_back_does_not_count_for_the_next_one() {
-        Fence fence = new Fence();
-        fence.claim(accused(C), 1);
-        fence.claim(new TreeMap<>(), 2);
-        fence.claim(accused(C), 3);
+    void a_vote_on_a_withdrawn_claim_does_not_count_for_a_later_claim() {
+        ClaimTracker claimTracker = new ClaimTracker();
+        claimTracker.replaceClaims(accused(C), 1);
+        claimTracker.replaceClaims(new TreeMap<>(), 2);
+        claimTracker.replaceClaims(accused(C), 3);
 
-        fence.heard(0, B, new Message.Vote(1, Message.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
-        assertThat(fence.clearFor(0, C)).isEmpty();
-        fence.heard(0, B, new Message.Vote(3, Message.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
-        assertThat(fence.clearFor(0, C)).containsExactly(B);
+        claimTracker.onVote(
+                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
+        claimTracker.onVote(
+                0, B, new LeaseMessage.Vote(3, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        assertThat(claimTracker.votersWithExpiredGrants(0, C)).containsExactly(B);
     }
 
     @Test
-    void who_went_along_with_a_claim_is_asked_again_when_its_ground_changes() {
-        Fence fence = new Fence();
-        fence.claim(new TreeMap<>(Map.of(C, Claim.Kind.DEAD)), 1);
-        fence.heard(0, B, new Message.Vote(1, Message.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+    void a_claim_loses_its_votes_when_its_kind_changes() {
+        ClaimTracker claimTracker = new ClaimTracker();
+        claimTracker.replaceClaims(new TreeMap<>(Map.of(C, Claim.Kind.DEAD)), 1);
+        claimTracker.onVote(
+                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
 
-        assertThat(fence.claim(accused(C), 2)).isTrue();
+        assertThat(claimTracker.replaceClaims(accused(C), 2)).isTrue();
 
-        assertThat(fence.clearFor(0, C)).isEmpty();
+        assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
     }
 
     @Test
-    void a_voter_that_no_longer_goes_along_does_not_count() {
-        Fence fence = new Fence();
-        fence.claim(accused(C), 1);
-        fence.heard(0, B, new Message.Vote(1, Message.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+    void a_voter_that_no_longer_accepts_a_claim_does_not_count() {
+        ClaimTracker claimTracker = new ClaimTracker();
+        claimTracker.replaceClaims(accused(C), 1);
+        claimTracker.onVote(
+                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
 
-        fence.heard(0, B, new Message.Vote(2, Message.Grant.GRANTED, List.of()));
+        claimTracker.onVote(0, B, new LeaseMessage.Vote(2, LeaseMessage.Grant.GRANTED, List.of()));
 
-        assertThat(fence.clearFor(0, C)).isEmpty();
+        assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
     }
 
     @Test
-    void who_is_to_be_downed_has_no_say() {
-        Fence fence = new Fence();
+    void the_vote_of_a_claimed_member_does_not_count() {
+        ClaimTracker claimTracker = new ClaimTracker();
         SortedMap<NodeId, Claim.Kind> both = accused(C);
-        both.put(B, Claim.Kind.ACCUSED);
-        fence.claim(both, 1);
+        both.put(B, Claim.Kind.UNREACHABLE);
+        claimTracker.replaceClaims(both, 1);
 
-        fence.heard(0, B, new Message.Vote(1, Message.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        claimTracker.onVote(
+                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
 
-        assertThat(fence.clearFor(0, C)).isEmpty();
+        assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
     }
 
     @Test
-    void a_stable_period_that_is_shorter_than_a_tick_ends_all_the_same() {
-        Calm calm = new Calm(10, 0);
+    void a_stable_period_shorter_than_a_tick_still_elapses() {
+        StabilityTimer timer = new StabilityTimer(10, 0);
         SortedSet<NodeId> accused = new TreeSet<>(List.of(B));
 
-        calm.look(100, accused);
-        assertThat(calm.isStable(100)).isFalse();
-        calm.look(200, accused);
+        timer.update(100, accused);
+        assertThat(timer.isStable(100)).isFalse();
+        timer.update(200, accused);
 
-        assertThat(calm.isStable(200)).isTrue();
+        assertThat(timer.isStable(200)).isTrue();
     }
 
     @Test
-    void a_port_is_tried_again_only_a_while_after_the_last_attempt_has_ended() {
-        Deaths deaths = new Deaths(10);
+    void a_port_is_probed_again_one_interval_after_the_last_probe_completed() {
+        DeadMemberTracker deadMembers = new DeadMemberTracker(10);
 
-        assertThat(deaths.isDue(0, B)).isTrue();
-        assertThat(deaths.isDue(20, B)).isFalse();
-        deaths.tried(20, B, Port.SILENT);
-        assertThat(deaths.isDue(29, B)).isFalse();
-        assertThat(deaths.isDue(30, B)).isTrue();
+        assertThat(deadMembers.startProbeIfDue(0, B)).isTrue();
+        assertThat(deadMembers.startProbeIfDue(20, B)).isFalse();
+        deadMembers.onProbeResult(20, B, PortStatus.INCONCLUSIVE);
+        assertThat(deadMembers.startProbeIfDue(29, B)).isFalse();
+        assertThat(deadMembers.startProbeIfDue(30, B)).isTrue();
     }
 
     @Test
-    void the_lease_outside_is_let_go_once_nobody_was_missing_for_long_enough() {
+    void the_external_lease_is_released_once_no_member_has_been_unreachable_for_long_enough() {
         ExternalLease lease = new ExternalLease(new LeaseMajority("", Duration.ZERO, Duration.ofNanos(10)));
-        List<Output> outputs = new ArrayList<>();
-        assertThat(lease.admits(0, Census.EMPTY, new TreeSet<>(), outputs)).isFalse();
-        assertThat(lease.admits(1, Census.EMPTY, new TreeSet<>(), outputs)).isFalse();
-        lease.acquired(5);
-        assertThat(lease.admits(6, Census.EMPTY, new TreeSet<>(), outputs)).isTrue();
+        List<DowningOutput> outputs = new ArrayList<>();
+        assertThat(lease.checkOrAcquire(0, Census.EMPTY, new TreeSet<>(), outputs))
+                .isFalse();
+        assertThat(lease.checkOrAcquire(1, Census.EMPTY, new TreeSet<>(), outputs))
+                .isFalse();
+        lease.onAcquired(5);
+        assertThat(lease.checkOrAcquire(6, Census.EMPTY, new TreeSet<>(), outputs))
+                .isTrue();
 
         lease.tick(15, true, outputs);
         lease.tick(24, false, outputs);
-        assertThat(outputs).containsExactly(new Output.Acquire(Duration.ZERO));
+        assertThat(outputs).containsExactly(new DowningOutput.AcquireExternalLease(Duration.ZERO));
         lease.tick(25, false, outputs);
 
-        assertThat(outputs).containsExactly(new Output.Acquire(Duration.ZERO), new Output.Release());
+        assertThat(outputs)
+                .containsExactly(
+                        new DowningOutput.AcquireExternalLease(Duration.ZERO),
+                        new DowningOutput.ReleaseExternalLease());
     }
 }

@@ -20,26 +20,26 @@ class SuspendDetectorTest {
     }
 
     @Test
-    void time_that_only_the_wall_clock_has_counted_is_told_once() {
+    void a_wall_clock_jump_is_reported_once() {
         assertThat(look(1_000, 1_000)).isFalse();
         assertThat(look(1_100, 61_100)).isTrue();
         assertThat(look(1_200, 61_200)).isFalse();
     }
 
     @Test
-    void a_process_that_stood_still_while_both_clocks_went_on_was_not_suspended() {
+    void a_pause_during_which_both_clocks_advance_is_not_a_suspension() {
         assertThat(look(60_000, 60_000)).isFalse();
     }
 
     @Test
-    void a_wall_clock_that_is_corrected_a_little_or_set_back_tells_nothing() {
+    void a_small_correction_or_a_backward_jump_is_not_a_suspension() {
         assertThat(look(1_000, 1_050)).isFalse();
         assertThat(look(2_000, -60_000)).isFalse();
         assertThat(look(3_000, -59_000)).isFalse();
     }
 
     @Test
-    void clocks_that_could_not_be_read_at_once_are_compared_the_next_time() {
+    void a_slow_clock_reading_defers_the_comparison_to_the_next_call() {
         assertThat(detector.wasSuspended(at(1_000), WALL + 61_000, at(1_500))).isFalse();
         assertThat(look(1_600, 61_600)).isTrue();
     }

@@ -34,7 +34,7 @@ class OneLineLoggerTest {
     }
 
     @Test
-    void what_users_call_their_entities_stays_in_its_line() {
+    void escapes_line_breaks_in_log_arguments() {
         logger.error("[{}] of {}", "a\nb", List.of("\u001b[31mred"));
 
         assertThat(lines.list)
@@ -44,7 +44,7 @@ class OneLineLoggerTest {
     }
 
     @Test
-    void a_failure_comes_with_its_stack() {
+    void logs_an_exception_with_its_stack_trace() {
         logger.error("[{}] failed", "cart", new IllegalStateException("no\nmore"));
 
         assertThat(lines.list).singleElement().satisfies(line -> {

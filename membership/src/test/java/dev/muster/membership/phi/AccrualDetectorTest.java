@@ -20,7 +20,7 @@ class AccrualDetectorTest {
 
     @Test
     void before_the_first_heartbeat_there_is_no_suspicion() {
-        AccrualDetector detector = new AccrualDetector(AccrualSettings.cluster());
+        AccrualDetector detector = new AccrualDetector(AccrualSettings.pekkoDefaults());
 
         assertThat(detector.isMonitoring()).isFalse();
         assertThat(detector.phi(100 * SECOND)).isZero();
@@ -28,8 +28,8 @@ class AccrualDetectorTest {
 
     @Test
     void silence_after_the_very_first_heartbeat_is_noticed() {
-        AccrualDetector detector = new AccrualDetector(AccrualSettings.cluster());
-        detector.heartbeat(7 * SECOND);
+        AccrualDetector detector = new AccrualDetector(AccrualSettings.pekkoDefaults());
+        detector.recordHeartbeat(7 * SECOND);
 
         assertThat(detector.isMonitoring()).isTrue();
         assertThat(silenceMillisUntil(8, detector, 7 * SECOND)).isBetween(5_403L, 5_404L);
@@ -37,15 +37,15 @@ class AccrualDetectorTest {
 
     @ParameterizedTest(name = "phi {0} after {1} ms")
     @CsvSource({"1, 4129", "3, 4310", "5, 4427", "8, 4562", "10, 4637", "12, 4704"})
-    void regular_heartbeats_each_second_are_missed_after_a_bit_more_than_four(double level, long millis) {
-        AccrualDetector detector = new AccrualDetector(AccrualSettings.cluster());
+    void detects_missing_one_second_heartbeats_after_a_little_over_four_seconds(double level, long millis) {
+        AccrualDetector detector = new AccrualDetector(AccrualSettings.pekkoDefaults());
         long last = regularHeartbeats(detector, SECOND, 1_100);
 
         assertThat(silenceMillisUntil(level, detector, last)).isEqualTo(millis);
     }
 
     @Test
-    void the_logistic_tail_of_pekko_gives_up_forty_milliseconds_earlier() {
+    void pekkos_logistic_approximation_reaches_the_threshold_40_ms_earlier() {
         AtomicLong clockMillis = new AtomicLong();
         PhiAccrualFailureDetector pekko = new PhiAccrualFailureDetector(
                 8,
@@ -79,10 +79,10 @@ class AccrualDetectorTest {
         AccrualDetector detector = new AccrualDetector(
                 new AccrualSettings(1_000, Duration.ofMillis(1), Duration.ZERO, Duration.ofSeconds(1), 400));
         long last = 0;
-        detector.heartbeat(last);
+        detector.recordHeartbeat(last);
         for (int beat = 0; beat < 1_000; beat++) {
             last += SECOND + (beat % 2 == 0 ? 20 : -20) * MILLISECOND;
-            detector.heartbeat(last);
+            detector.recordHeartbeat(last);
         }
 
         assertThat(detector.phi(last + SECOND + deviations * 20L * MILLISECOND))
@@ -90,10 +90,10 @@ class AccrualDetectorTest {
     }
 
     @Test
-    void phi_grows_with_silence_without_end_but_is_never_infinite() {
+    void phi_grows_without_bound_but_stays_finite() {
         AccrualDetector detector = new AccrualDetector(
                 new AccrualSettings(10, Duration.ofNanos(1_000), Duration.ZERO, Duration.ofNanos(1_000), 8));
-        detector.heartbeat(Long.MAX_VALUE - SECOND);
+        detector.recordHeartbeat(Long.MAX_VALUE - SECOND);
         double before = 0;
         for (long silence = 1; silence < Long.MAX_VALUE / 2; silence *= 2) {
             double now = detector.phi(Long.MAX_VALUE - SECOND + silence);
@@ -104,37 +104,37 @@ class AccrualDetectorTest {
     }
 
     @Test
-    void an_outage_is_no_sample_but_what_follows_it_is() {
-        AccrualDetector detector = new AccrualDetector(AccrualSettings.cluster());
+    void an_outage_is_not_sampled_but_later_intervals_are() {
+        AccrualDetector detector = new AccrualDetector(AccrualSettings.pekkoDefaults());
         long last = regularHeartbeats(detector, SECOND, 1_100) + 600 * SECOND;
 
         assertThat(detector.phi(last)).isGreaterThan(8);
 
-        detector.heartbeat(last);
+        detector.recordHeartbeat(last);
 
         assertThat(detector.phi(last)).isLessThan(1e-9);
         assertThat(silenceMillisUntil(8, detector, last)).isEqualTo(4_562);
     }
 
     @Test
-    void the_window_forgets_what_is_older() {
+    void the_window_evicts_old_intervals() {
         AccrualDetector detector = new AccrualDetector(
                 new AccrualSettings(100, Duration.ofMillis(10), Duration.ZERO, Duration.ofSeconds(30), 1e9));
         regularHeartbeats(detector, 30 * SECOND, 1_000);
         long last = 0;
         for (int beat = 0; beat <= 150; beat++) {
             last = (30_000 + beat) * SECOND;
-            detector.heartbeat(last);
+            detector.recordHeartbeat(last);
         }
 
         assertThat(silenceMillisUntil(8, detector, last)).isEqualTo(1_057);
     }
 
     @Test
-    void a_clock_that_goes_back_adds_an_empty_interval() {
-        AccrualDetector detector = new AccrualDetector(AccrualSettings.cluster());
-        detector.heartbeat(10 * SECOND);
-        detector.heartbeat(9 * SECOND);
+    void a_clock_that_goes_backward_adds_a_zero_interval() {
+        AccrualDetector detector = new AccrualDetector(AccrualSettings.pekkoDefaults());
+        detector.recordHeartbeat(10 * SECOND);
+        detector.recordHeartbeat(9 * SECOND);
 
         assertThat(detector.phi(10 * SECOND)).isLessThan(0.001);
         assertThat(detector.phi(60 * SECOND)).isGreaterThan(8);
@@ -169,7 +169,7 @@ class AccrualDetectorTest {
     }
 
     @Test
-    void settings_out_of_range_are_refused() {
+    void rejects_settings_out_of_range() {
         Duration second = Duration.ofSeconds(1);
 
         assertThatThrownBy(() -> new AccrualSettings(1, second, second, second, 8))
@@ -202,7 +202,7 @@ class AccrualDetectorTest {
 
     private static long regularHeartbeats(AccrualDetector detector, long intervalNanos, int beats) {
         for (int beat = 0; beat < beats; beat++) {
-            detector.heartbeat(beat * intervalNanos);
+            detector.recordHeartbeat(beat * intervalNanos);
         }
         return (beats - 1) * intervalNanos;
     }

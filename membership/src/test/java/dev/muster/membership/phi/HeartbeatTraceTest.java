@@ -37,7 +37,7 @@ class HeartbeatTraceTest {
     private static final long RETRANSMISSION_NANOS = 350_000_000;
 
     @Test
-    void the_trace_loses_what_the_published_one_lost() {
+    void the_synthetic_trace_has_the_packet_loss_of_the_published_trace() {
         HeartbeatTrace trace = new HeartbeatTrace(new SplittableRandom(1));
         for (int beat = 0; beat < BEATS; beat++) {
             trace.nextArrivalNanos();
@@ -47,7 +47,7 @@ class HeartbeatTraceTest {
     }
 
     @Test
-    void a_higher_threshold_errs_less_often_and_detects_later() {
+    void a_higher_threshold_gives_fewer_false_suspicions_and_later_detection() {
         Outcome outcome = follow(withoutPause(1_000));
 
         for (int index = 1; index < LEVELS.length; index++) {
@@ -62,7 +62,7 @@ class HeartbeatTraceTest {
     }
 
     @Test
-    void from_level_four_on_the_mistakes_are_the_lost_packets() {
+    void false_suspicions_at_phi_4_and_above_are_caused_by_packet_loss() {
         Outcome outcome = follow(withoutPause(1_000));
 
         assertThat(outcome.mistakesPerSecond(2)).isCloseTo(0.033, within(0.006));
@@ -71,13 +71,13 @@ class HeartbeatTraceTest {
     }
 
     @Test
-    void a_longer_window_errs_less_often() {
+    void a_larger_window_gives_fewer_false_suspicions() {
         assertThat(follow(withoutPause(20)).mistakesPerSecond(1))
                 .isGreaterThan(2 * follow(withoutPause(1_000)).mistakesPerSecond(1));
     }
 
     @Test
-    void an_acceptable_pause_of_three_heartbeats_leaves_only_the_bursts() {
+    void with_an_acceptable_pause_of_three_heartbeats_only_loss_bursts_cause_suspicion() {
         Outcome outcome = follow(
                 new AccrualSettings(1_000, Duration.ofMillis(10), Duration.ofMillis(300), Duration.ofMillis(100), 8));
 
@@ -87,7 +87,7 @@ class HeartbeatTraceTest {
 
     @Test
     @Tag("slow")
-    void the_bounded_level_does_not_exaggerate_up_to_four_where_the_normal_tail_does() {
+    void the_bounded_level_is_calibrated_up_to_4_unlike_the_normal_tail() {
         Outcome bounded = followWithQuestions();
         Outcome classic = follow(withoutPause(1_000));
 
@@ -109,10 +109,10 @@ class HeartbeatTraceTest {
         HeartbeatTrace trace = new HeartbeatTrace(new SplittableRandom(1));
         AccrualDetector detector = new AccrualDetector(settings);
         Outcome outcome = new Outcome(trace.nextArrivalNanos());
-        detector.heartbeat(outcome.lastNanos);
+        detector.recordHeartbeat(outcome.lastNanos);
         for (int beat = 1; beat < BEATS; beat++) {
             outcome.arrived(trace.nextArrivalNanos(), detector::phi);
-            detector.heartbeat(outcome.lastNanos);
+            detector.recordHeartbeat(outcome.lastNanos);
             if (beat % BEATS_BETWEEN_SILENCES == 0) {
                 outcome.fellSilent(detector::phi);
             }
@@ -123,7 +123,7 @@ class HeartbeatTraceTest {
     /** Each heartbeat is the answer to a question asked when the one before it arrived, or should have. */
     private static Outcome followWithQuestions() {
         HeartbeatTrace trace = new HeartbeatTrace(new SplittableRandom(1));
-        RoundTrips roundTrips = new RoundTrips();
+        RoundTripEstimator roundTrips = new RoundTripEstimator();
         RoundTripPrior prior = new RoundTripPrior();
         LossRate loss = new LossRate();
         SuspicionLevel level = new SuspicionLevel();
@@ -132,17 +132,17 @@ class HeartbeatTraceTest {
             long arrivalNanos = trace.nextArrivalNanos();
             long askedNanos = outcome.lastNanos;
             int missing = 0;
-            level.asked(askedNanos, 0, RETRANSMISSION_NANOS);
+            level.recordPing(askedNanos, 0, RETRANSMISSION_NANOS);
             while (arrivalNanos - askedNanos > 3 * HeartbeatTrace.INTERVAL_NANOS / 2) {
                 askedNanos += HeartbeatTrace.INTERVAL_NANOS;
-                level.asked(askedNanos, 0, RETRANSMISSION_NANOS);
+                level.recordPing(askedNanos, 0, RETRANSMISSION_NANOS);
                 missing++;
             }
             RoundTripDistribution distribution = roundTrips.distribution(prior);
             outcome.arrived(arrivalNanos, nanos -> level.level(nanos, distribution, loss.probability()));
-            level.answered();
-            IntStream.range(0, missing).forEach(lost -> loss.lost());
-            loss.answered();
+            level.reset();
+            IntStream.range(0, missing).forEach(lost -> loss.recordLoss());
+            loss.recordAck();
             roundTrips.record(arrivalNanos - askedNanos);
             prior.record(arrivalNanos - askedNanos);
         }

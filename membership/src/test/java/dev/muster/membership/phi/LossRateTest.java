@@ -10,15 +10,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LossRateTest {
     @Test
-    void it_starts_at_one_in_a_hundred_and_stays_within_its_bounds() {
+    void starts_at_one_percent_and_stays_within_its_bounds() {
         LossRate lossless = new LossRate();
         LossRate lossy = new LossRate();
 
         assertThat(lossless.probability()).isEqualTo(0.01);
 
         for (int outcome = 0; outcome < 10_000; outcome++) {
-            lossless.answered();
-            lossy.lost();
+            lossless.recordAck();
+            lossy.recordLoss();
         }
 
         assertThat(lossless.probability()).isEqualTo(0.001);
@@ -27,15 +27,15 @@ class LossRateTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {0.02, 0.1, 0.25})
-    void it_finds_the_rate_of_loss(double loss) {
+    void converges_to_the_actual_loss_rate(double loss) {
         SplittableRandom random = new SplittableRandom(7);
         LossRate rate = new LossRate();
         double sum = 0;
         for (int outcome = 0; outcome < 20_000; outcome++) {
             if (random.nextDouble() < loss) {
-                rate.lost();
+                rate.recordLoss();
             } else {
-                rate.answered();
+                rate.recordAck();
             }
             sum += rate.probability();
         }

@@ -37,7 +37,7 @@ class NormalTailTest {
     }
 
     @Test
-    void it_never_falls_and_is_never_infinite() {
+    void the_negative_logarithm_is_monotonic_and_finite() {
         double before = 0;
         for (double z = -40; z < 60; z += 0.001) {
             double now = NormalTail.minusLog10(z);

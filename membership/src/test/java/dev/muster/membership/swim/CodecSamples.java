@@ -1,10 +1,10 @@
 package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.Message.Belief;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import dev.muster.membership.wire.FrameWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,52 +19,52 @@ final class CodecSamples {
     private CodecSamples() {}
 
     /** One message of each kind. */
-    static List<Message> messages(RandomGenerator random) {
+    static List<SwimMessage> messages(RandomGenerator random) {
         return List.of(
-                new Message.Ping(random.nextLong(), node(random)),
-                new Message.Ping(random.nextLong(), new NodeId("node-3", 7_000, NodeId.ANY_RUN)),
-                new Message.IndirectPing(random.nextLong(), node(random)),
-                new Message.Ack(random.nextLong(), node(random), Optional.empty(), random.nextLong()),
-                new Message.Ack(
+                new SwimMessage.Ping(random.nextLong(), node(random)),
+                new SwimMessage.Ping(random.nextLong(), new NodeId("node-3", 7_000, NodeId.ANY_RUN)),
+                new SwimMessage.IndirectPing(random.nextLong(), node(random)),
+                new SwimMessage.Ack(random.nextLong(), node(random), Optional.empty(), random.nextLong()),
+                new SwimMessage.Ack(
                         random.nextLong(),
                         node(random),
-                        Optional.of(new Belief(status(random), random.nextLong(1L << 62))),
+                        Optional.of(new RecipientStatus(status(random), random.nextLong(1L << 62))),
                         random.nextLong()),
-                new Message.Nack(random.nextLong()),
-                new Message.Gone(random.nextLong(), node(random)),
-                new Message.Witness(node(random), random.nextLong(1L << 62)),
-                new Message.Gossip(),
-                new Message.Summary(IntStream.range(0, PacketCodec.BUCKETS)
+                new SwimMessage.Nack(random.nextLong()),
+                new SwimMessage.NodeReplaced(random.nextLong(), node(random)),
+                new SwimMessage.WitnessRequest(node(random), random.nextLong(1L << 62)),
+                new SwimMessage.Gossip(),
+                new SwimMessage.BucketChecksums(IntStream.range(0, PacketCodec.BUCKETS)
                         .mapToObj(bucket -> random.nextInt())
                         .toList()),
-                new Message.Facts(facts(random, random.nextInt(8)), List.of()),
-                new Message.Facts(
+                new SwimMessage.BucketStates(facts(random, random.nextInt(8)), List.of()),
+                new SwimMessage.BucketStates(
                         List.of(),
                         random.ints(random.nextInt(20), 0, PacketCodec.BUCKETS)
                                 .boxed()
                                 .toList()));
     }
 
-    static Packet packet(RandomGenerator random, Message message) {
+    static Packet packet(RandomGenerator random, SwimMessage message) {
         return new Packet(node(random), random.nextLong(1L << 62), message, facts(random, random.nextInt(6)));
     }
 
-    static List<Fact> facts(RandomGenerator random, int count) {
-        List<Fact> facts = new ArrayList<>();
+    static List<MemberState> facts(RandomGenerator random, int count) {
+        List<MemberState> facts = new ArrayList<>();
         for (int index = 0; index < count; index++) {
-            facts.add(fact(random));
+            facts.add(memberState(random));
         }
         return facts;
     }
 
-    static Fact fact(RandomGenerator random) {
+    static MemberState memberState(RandomGenerator random) {
         Status status = status(random);
         boolean isAccused = status == Status.SUSPECT || status == Status.UNREACHABLE;
         long[] suspecting =
-                random.longs(random.nextInt(SuspectingNodes.MOST + 1)).toArray();
-        byte[] said = new byte[random.nextInt(4) == 0 ? random.nextInt(Metadata.MOST_BYTES + 1) : random.nextInt(8)];
+                random.longs(random.nextInt(SuspectingNodes.MAX_SIZE + 1)).toArray();
+        byte[] said = new byte[random.nextInt(4) == 0 ? random.nextInt(Metadata.MAX_BYTES + 1) : random.nextInt(8)];
         random.nextBytes(said);
-        return new Fact(
+        return new MemberState(
                 node(random),
                 random.nextLong() >>> (1 + random.nextInt(63)),
                 random.nextLong(1L << 62) >>> random.nextInt(62),
@@ -79,15 +79,15 @@ final class CodecSamples {
     }
 
     private static Status status(RandomGenerator random) {
-        return Status.ofCode(random.nextInt(Status.mostCode() + 1));
+        return Status.fromCode(random.nextInt(Status.maxCode() + 1));
     }
 
     /** How many bytes a fact takes in a packet. */
-    static int encodedBytes(Fact fact) {
+    static int encodedBytes(MemberState memberState) {
         FrameWriter none = new FrameWriter(1);
         FrameWriter one = new FrameWriter(1);
-        PacketCodec.writeFacts(none, List.of());
-        PacketCodec.writeFacts(one, List.of(fact));
+        PacketCodec.writeStates(none, List.of());
+        PacketCodec.writeStates(one, List.of(memberState));
         return one.size() - none.size();
     }
 }

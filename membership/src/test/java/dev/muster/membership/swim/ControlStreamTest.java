@@ -47,7 +47,7 @@ class ControlStreamTest {
     }
 
     @Test
-    void user_messages_that_fill_the_ordinary_stream_hold_up_no_frame_and_raise_no_suspicion() {
+    void a_saturated_ordinary_stream_delays_no_frame_and_causes_no_suspicion() {
         List<ActorSystem> cluster = nodes.startCluster(2, SETTINGS);
         ActorSystem sender = cluster.get(0);
         ActorSystem receiver = cluster.get(1);
@@ -75,7 +75,7 @@ class ControlStreamTest {
 
     @Test
     @Tag("slow")
-    void users_that_block_every_thread_of_theirs_hold_up_no_probe_and_raise_no_suspicion() throws Exception {
+    void blocked_user_threads_delay_no_probe_and_cause_no_suspicion() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(2, SETTINGS);
         CountDownLatch release = new CountDownLatch(1);
         CountDownLatch blocked = new CountDownLatch(4);

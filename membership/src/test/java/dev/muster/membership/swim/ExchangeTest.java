@@ -12,9 +12,9 @@ import static dev.muster.membership.swim.NodeUnderTest.suspect;
 import static dev.muster.membership.swim.NodeUnderTest.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Message.Belief;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,23 +30,23 @@ class ExchangeTest {
     private final NodeUnderTest node = new NodeUnderTest();
 
     /** An ack from peer 2 with another digest than this node's. */
-    private List<Output> otherDigest() {
+    private List<SwimOutput> otherDigest() {
         return node.receive(
                 2,
-                new Message.Ack(
+                new SwimMessage.Ack(
                         1,
                         node(2),
-                        Optional.of(new Belief(Status.ALIVE, node.swim.incarnation())),
+                        Optional.of(new RecipientStatus(Status.ALIVE, node.swim.incarnation())),
                         node.swim.digest() + 1));
     }
 
     private static List<Integer> sums(NodeUnderTest of) {
-        List<Output> outputs = of.receive(2, new Message.Ack(1, node(2), Optional.empty(), 0));
+        List<SwimOutput> outputs = of.receive(2, new SwimMessage.Ack(1, node(2), Optional.empty(), 0));
         assertThat(outputs).isNotNull();
         return IntStream.range(0, PacketCodec.BUCKETS)
-                .map(bucket -> of.swim.facts().stream()
-                        .filter(fact -> MemberTable.bucketOf(fact.node()) == bucket)
-                        .mapToInt(fact -> (int) MemberTable.hash(fact))
+                .map(bucket -> of.swim.memberStates().stream()
+                        .filter(memberState -> MemberTable.bucketOf(memberState.node()) == bucket)
+                        .mapToInt(memberState -> (int) MemberTable.hash(memberState))
                         .sum())
                 .boxed()
                 .toList();
@@ -54,24 +54,24 @@ class ExchangeTest {
 
     /** 2 * limit gossip ticks: for 4 nodes 2 * 6 * 200 ms. */
     @Test
-    void digests_that_differ_for_as_long_as_gossip_takes_begin_an_exchange() {
+    void a_digest_mismatch_that_outlasts_gossip_starts_an_exchange() {
         node.among(2, 3, 4);
         node.run(PERIOD.multipliedBy(5));
         Duration quiet = Duration.ofMillis(2 * 6 * 200);
 
-        assertThat(sends(Message.Summary.class, otherDigest())).isEmpty();
+        assertThat(sends(SwimMessage.BucketChecksums.class, otherDigest())).isEmpty();
         node.answering.clear();
         node.nowNanos += quiet.toNanos() - 1;
-        assertThat(sends(Message.Summary.class, otherDigest())).isEmpty();
+        assertThat(sends(SwimMessage.BucketChecksums.class, otherDigest())).isEmpty();
         node.nowNanos += 1;
-        assertThat(addressees(Message.Summary.class, otherDigest())).containsExactly(node(2));
-        assertThat(sends(Message.Summary.class, otherDigest()))
+        assertThat(addressees(SwimMessage.BucketChecksums.class, otherDigest())).containsExactly(node(2));
+        assertThat(sends(SwimMessage.BucketChecksums.class, otherDigest()))
                 .as("and not again at once")
                 .isEmpty();
     }
 
     @Test
-    void an_equal_digest_ends_the_difference() {
+    void a_matching_digest_resets_the_mismatch_timer() {
         node.among(2, 3, 4);
         node.run(PERIOD.multipliedBy(5));
         otherDigest();
@@ -80,11 +80,11 @@ class ExchangeTest {
         node.receive(2, node.ack(1, node(2)));
         node.nowNanos += 2 * NodeUnderTest.SECOND;
 
-        assertThat(sends(Message.Summary.class, otherDigest())).isEmpty();
+        assertThat(sends(SwimMessage.BucketChecksums.class, otherDigest())).isEmpty();
     }
 
     @Test
-    void a_recent_change_of_belief_puts_the_exchange_off() {
+    void a_recent_state_change_postpones_the_exchange() {
         node.among(2, 3, 4);
         node.run(PERIOD.multipliedBy(5));
         otherDigest();
@@ -92,114 +92,116 @@ class ExchangeTest {
         node.hear(2, alive(3, 1));
         node.nowNanos += 2 * NodeUnderTest.SECOND;
 
-        assertThat(sends(Message.Summary.class, otherDigest())).isEmpty();
+        assertThat(sends(SwimMessage.BucketChecksums.class, otherDigest())).isEmpty();
     }
 
     @Test
-    void each_node_compares_with_one_other_in_its_turn() {
+    void each_node_periodically_starts_an_exchange_with_one_member() {
         node.among(2, 3, 4);
 
-        List<Output> outputs = node.run(Duration.ofMinutes(2));
+        List<SwimOutput> outputs = node.run(Duration.ofMinutes(2));
 
-        assertThat(sends(Message.Summary.class, outputs))
+        assertThat(sends(SwimMessage.BucketChecksums.class, outputs))
                 .hasSize(4)
-                .allSatisfy(
-                        send -> assertThat(message(Message.Summary.class, send).buckets())
-                                .isEqualTo(sums(node)));
+                .allSatisfy(send -> assertThat(
+                                message(SwimMessage.BucketChecksums.class, send).checksums())
+                        .isEqualTo(sums(node)));
     }
 
     /** memberlist's scale: 1 up to 32 nodes, 2 up to 64, 3 up to 128. */
     @Test
-    void in_larger_clusters_the_turns_are_rarer() {
+    void periodic_exchanges_are_less_frequent_in_larger_clusters() {
         node.among(IntStream.rangeClosed(2, 100).toArray());
         node.run(Duration.ofMinutes(2));
         node.forget();
 
-        List<Output> outputs = node.run(Duration.ofMinutes(15));
+        List<SwimOutput> outputs = node.run(Duration.ofMinutes(15));
 
-        assertThat(sends(Message.Summary.class, outputs)).hasSizeBetween(9, 11);
+        assertThat(sends(SwimMessage.BucketChecksums.class, outputs)).hasSizeBetween(9, 11);
     }
 
     @Test
-    void a_summary_is_answered_with_the_facts_of_the_buckets_that_differ_and_no_others() {
+    void answers_checksums_with_the_states_of_only_the_mismatched_buckets() {
         node.among(IntStream.rangeClosed(2, 60).toArray());
         List<Integer> theirs = new ArrayList<>(sums(node));
         int bucket = MemberTable.bucketOf(node(17));
         theirs.set(bucket, theirs.get(bucket) + 1);
-        List<Fact> inBucket = node.swim.facts().stream()
-                .filter(fact -> MemberTable.bucketOf(fact.node()) == bucket)
+        List<MemberState> inBucket = node.swim.memberStates().stream()
+                .filter(memberState -> MemberTable.bucketOf(memberState.node()) == bucket)
                 .toList();
 
-        List<Output> outputs = node.receive(2, new Message.Summary(theirs));
+        List<SwimOutput> outputs = node.receive(2, new SwimMessage.BucketChecksums(theirs));
 
         assertThat(outputs).singleElement().satisfies(output -> {
-            Message.Facts facts = message(Message.Facts.class, (Output.Send) output);
-            assertThat(facts.facts()).containsExactlyInAnyOrderElementsOf(inBucket);
-            assertThat(facts.wanted()).containsExactly(bucket);
+            SwimMessage.BucketStates bucketStates = message(SwimMessage.BucketStates.class, (SwimOutput.Send) output);
+            assertThat(bucketStates.states()).containsExactlyInAnyOrderElementsOf(inBucket);
+            assertThat(bucketStates.requestedBuckets()).containsExactly(bucket);
         });
     }
 
     @Test
-    void equal_summaries_are_not_answered_and_no_one_is_answered_more_than_twice_a_period() {
+    void ignores_matching_checksums_and_serves_a_peer_at_most_twice_per_period() {
         node.among(2, 3);
-        assertThat(node.receive(2, new Message.Summary(sums(node)))).isEmpty();
+        assertThat(node.receive(2, new SwimMessage.BucketChecksums(sums(node)))).isEmpty();
         node.nowNanos += NodeUnderTest.SECOND;
         List<Integer> different = new ArrayList<>(sums(node));
         different.set(0, 12_345);
 
-        assertThat(node.receive(2, new Message.Summary(different))).hasSize(1);
-        assertThat(node.receive(2, new Message.Summary(different))).isEmpty();
-        assertThat(node.receive(3, new Message.Summary(different))).hasSize(1);
+        assertThat(node.receive(2, new SwimMessage.BucketChecksums(different))).hasSize(1);
+        assertThat(node.receive(2, new SwimMessage.BucketChecksums(different))).isEmpty();
+        assertThat(node.receive(3, new SwimMessage.BucketChecksums(different))).hasSize(1);
         node.nowNanos += NodeUnderTest.SECOND / 2;
-        assertThat(node.receive(2, new Message.Summary(different))).hasSize(1);
+        assertThat(node.receive(2, new SwimMessage.BucketChecksums(different))).hasSize(1);
     }
 
     @Test
-    void many_facts_go_in_packets_that_can_be_decoded_and_what_is_wanted_stands_in_the_last() {
+    void splits_states_into_decodable_packets_and_requests_buckets_in_the_last() {
         node.among(IntStream.rangeClosed(2, 400).toArray());
         for (int number = 2; number <= 100; number++) {
-            node.hear(2, alive(number).describedBy(new Metadata(1, new byte[Metadata.MOST_BYTES])));
+            node.hear(2, alive(number).withMetadata(new Metadata(1, new byte[Metadata.MAX_BYTES])));
         }
         List<Integer> nothing =
                 IntStream.range(0, PacketCodec.BUCKETS).map(bucket -> 0).boxed().toList();
 
-        List<Output> outputs = List.copyOf(node.receive(2, new Message.Summary(nothing)));
+        List<SwimOutput> outputs = List.copyOf(node.receive(2, new SwimMessage.BucketChecksums(nothing)));
 
         PacketCodec codec = new PacketCodec("test");
         TreeSet<Long> told = new TreeSet<>();
         assertThat(outputs).hasSizeGreaterThanOrEqualTo(7);
         for (int index = 0; index < outputs.size(); index++) {
-            Packet packet = ((Output.Send) outputs.get(index)).packet();
+            Packet packet = ((SwimOutput.Send) outputs.get(index)).packet();
             byte[] frame = codec.encode(packet);
-            assertThat(frame.length).isLessThanOrEqualTo(PacketCodec.MOST_FRAME_BYTES);
+            assertThat(frame.length).isLessThanOrEqualTo(PacketCodec.MAX_FRAME_BYTES);
             assertThat(codec.decode(frame)).isEqualTo(packet);
-            Message.Facts facts = (Message.Facts) packet.message();
-            facts.facts().forEach(fact -> told.add(fact.node().uid()));
-            assertThat(facts.wanted().isEmpty()).isEqualTo(index < outputs.size() - 1);
+            SwimMessage.BucketStates bucketStates = (SwimMessage.BucketStates) packet.message();
+            bucketStates
+                    .states()
+                    .forEach(memberState -> told.add(memberState.node().uid()));
+            assertThat(bucketStates.requestedBuckets().isEmpty()).isEqualTo(index < outputs.size() - 1);
         }
         assertThat(told).hasSize(400);
     }
 
     @Test
-    void facts_are_believed_and_what_is_wanted_is_sent_without_wanting_anything() {
+    void applies_received_states_and_sends_requested_buckets_without_a_new_request() {
         node.among(2, 3);
         int bucket = MemberTable.bucketOf(SELF);
 
-        List<Output> outputs = node.receive(2, new Message.Facts(List.of(alive(3, 4)), List.of(bucket)));
+        List<SwimOutput> outputs = node.receive(2, new SwimMessage.BucketStates(List.of(alive(3, 4)), List.of(bucket)));
 
         assertThat(outputs).hasSize(2);
-        assertThat(outputs.get(0)).isEqualTo(new Output.Changed(Optional.of(alive(3)), alive(3, 4)));
-        Message.Facts answer = message(Message.Facts.class, (Output.Send) outputs.get(1));
-        assertThat(answer.facts()).contains(alive(OWN));
-        assertThat(answer.wanted()).isEmpty();
+        assertThat(outputs.get(0)).isEqualTo(new SwimOutput.MemberChanged(Optional.of(alive(3)), alive(3, 4)));
+        SwimMessage.BucketStates answer = message(SwimMessage.BucketStates.class, (SwimOutput.Send) outputs.get(1));
+        assertThat(answer.states()).contains(alive(OWN));
+        assertThat(answer.requestedBuckets()).isEmpty();
     }
 
     /** Remote UNREACHABLE is treated as SUSPECT, so that the subject may refute. */
     @Test
-    void death_that_is_learned_in_an_exchange_only_accuses() {
+    void unreachable_from_an_exchange_counts_only_as_suspect() {
         node.among(2, 3, 4);
 
-        node.receive(2, new Message.Facts(List.of(unreachable(3, 0, 2, 9)), List.of()));
+        node.receive(2, new SwimMessage.BucketStates(List.of(unreachable(3, 0, 2, 9)), List.of()));
         assertThat(node.belief(3)).isEqualTo(suspect(3, 0, 2, 9));
 
         node.hear(2, unreachable(3, 0, 2, 9));
@@ -207,33 +209,33 @@ class ExchangeTest {
     }
 
     @Test
-    void who_is_unreachable_already_is_no_suspect_again() {
+    void an_exchange_does_not_turn_an_unreachable_node_back_into_a_suspect() {
         node.among(2, 3, 4);
         node.hear(2, unreachable(3, 0, 2));
         node.forget();
 
-        node.receive(2, new Message.Facts(List.of(unreachable(3, 0, 2)), List.of()));
+        node.receive(2, new SwimMessage.BucketStates(List.of(unreachable(3, 0, 2)), List.of()));
 
         assertThat(changes(node.outputs)).isEmpty();
         assertThat(node.belief(3)).isEqualTo(unreachable(3, 0, 2));
     }
 
     @Test
-    void ends_are_believed_from_an_exchange_as_from_gossip() {
+    void final_statuses_from_an_exchange_are_applied_as_from_gossip() {
         node.among(2, 3, 4);
 
-        node.receive(2, new Message.Facts(List.of(alive(3).ended(Status.LEFT)), List.of()));
+        node.receive(2, new SwimMessage.BucketStates(List.of(alive(3).withFinalStatus(Status.LEFT)), List.of()));
 
         assertThat(node.belief(3).status()).isEqualTo(Status.LEFT);
     }
 
     @Test
-    void a_newcomer_does_not_spread_what_its_contacts_tell_it() {
-        node.receive(2, new Message.Gossip(), alive(2));
-        node.receive(2, new Message.Facts(List.of(alive(3), alive(4)), List.of()));
+    void a_new_node_does_not_gossip_members_from_its_initial_exchange() {
+        node.receive(2, new SwimMessage.Gossip(), alive(2));
+        node.receive(2, new SwimMessage.BucketStates(List.of(alive(3), alive(4)), List.of()));
 
-        List<Output> early = List.copyOf(node.run(Duration.ofMillis(400)));
-        assertThat(sends(Message.Gossip.class, early))
+        List<SwimOutput> early = List.copyOf(node.run(Duration.ofMillis(400)));
+        assertThat(sends(SwimMessage.Gossip.class, early))
                 .isNotEmpty()
                 .flatExtracting(send -> send.packet().gossip())
                 .contains(alive(2))
@@ -241,20 +243,22 @@ class ExchangeTest {
 
         node.answering.addAll(List.of(2, 3, 4));
         node.run(PERIOD.multipliedBy(6));
-        node.receive(2, new Message.Facts(List.of(alive(5)), List.of()));
-        assertThat(sends(Message.Gossip.class, node.run(Duration.ofMillis(400))))
+        node.receive(2, new SwimMessage.BucketStates(List.of(alive(5)), List.of()));
+        assertThat(sends(SwimMessage.Gossip.class, node.run(Duration.ofMillis(400))))
                 .flatExtracting(send -> send.packet().gossip())
                 .contains(alive(5));
     }
 
     @Test
-    void strangers_take_no_part() {
+    void ignores_exchange_messages_from_unknown_senders() {
         node.among(2, 3);
 
         assertThat(node.receive(
-                        9, new Message.Summary(IntStream.range(0, 256).boxed().toList())))
+                        9,
+                        new SwimMessage.BucketChecksums(
+                                IntStream.range(0, 256).boxed().toList())))
                 .isEmpty();
-        assertThat(node.receive(9, new Message.Facts(List.of(alive(8)), List.of(1))))
+        assertThat(node.receive(9, new SwimMessage.BucketStates(List.of(alive(8)), List.of(1))))
                 .isEmpty();
         assertThat(node.swim.find(node(8))).isEmpty();
     }

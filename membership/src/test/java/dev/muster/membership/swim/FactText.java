@@ -1,8 +1,8 @@
 package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -17,7 +17,7 @@ final class FactText {
 
     private FactText() {}
 
-    static Fact parse(NodeId node, long birthMillis, String text) {
+    static MemberState parse(NodeId node, long birthMillis, String text) {
         Matcher form = FORM.matcher(text);
         if (!form.matches()) {
             throw new IllegalArgumentException("no fact: " + text);
@@ -27,7 +27,7 @@ final class FactText {
                 : Arrays.stream(form.group(4).split(" "))
                         .mapToLong(Long::parseLong)
                         .toArray();
-        return new Fact(
+        return new MemberState(
                 node,
                 birthMillis,
                 Long.parseLong(form.group(3)),
@@ -37,20 +37,21 @@ final class FactText {
                 Metadata.EMPTY);
     }
 
-    static String of(Optional<Fact> fact) {
+    static String of(Optional<MemberState> fact) {
         return fact.map(FactText::of).orElse("unknown");
     }
 
-    private static String of(Fact fact) {
-        String suspecting = fact.suspecting()
+    private static String of(MemberState memberState) {
+        String suspecting = memberState
+                .suspectingNodes()
                 .uids()
                 .toString()
                 .replace(",", "")
                 .replace('[', '{')
                 .replace(']', '}');
-        return fact.status()
-                + (fact.isLeaving() ? "+ " : " ")
-                + fact.incarnation()
-                + (fact.suspecting().size() == 0 ? "" : " " + suspecting);
+        return memberState.status()
+                + (memberState.isLeaving() ? "+ " : " ")
+                + memberState.incarnation()
+                + (memberState.suspectingNodes().size() == 0 ? "" : " " + suspecting);
     }
 }

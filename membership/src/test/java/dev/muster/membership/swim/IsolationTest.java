@@ -11,24 +11,24 @@ class IsolationTest {
     private final NodeUnderTest node = new NodeUnderTest();
 
     @Test
-    void a_node_that_hears_nobody_is_isolated_and_connected_with_the_next_packet() {
+    void a_node_that_receives_nothing_is_isolated_until_the_next_packet() {
         node.knowing(2, 3, 4, 5);
 
         node.run(Duration.ofMinutes(1));
-        assertThat(only(Output.IsolationChanged.class, node.outputs))
-                .containsExactly(new Output.IsolationChanged(Isolation.ISOLATED));
+        assertThat(only(SwimOutput.IsolationChanged.class, node.outputs))
+                .containsExactly(new SwimOutput.IsolationChanged(Isolation.ISOLATED));
         assertThat(node.swim.isolation()).isEqualTo(Isolation.ISOLATED);
         node.forget();
 
         node.hear(2);
-        assertThat(only(Output.IsolationChanged.class, node.outputs))
-                .containsExactly(new Output.IsolationChanged(Isolation.CONNECTED));
+        assertThat(only(SwimOutput.IsolationChanged.class, node.outputs))
+                .containsExactly(new SwimOutput.IsolationChanged(Isolation.CONNECTED));
         assertThat(node.swim.isolation()).isEqualTo(Isolation.CONNECTED);
     }
 
     /** The least suspicion, or two of its own periods; each void probe makes those longer. */
     @Test
-    void isolation_comes_after_the_least_suspicion_and_within_twice_that() {
+    void isolation_starts_between_one_and_two_minimum_suspicion_timeouts() {
         node.knowing(2, 3, 4, 5);
         node.hear(2);
 
@@ -39,24 +39,24 @@ class IsolationTest {
     }
 
     @Test
-    void a_node_alone_is_not_isolated() {
+    void a_node_without_peers_is_not_isolated() {
         node.run(Duration.ofMinutes(1));
 
         assertThat(node.swim.isolation()).isEqualTo(Isolation.CONNECTED);
     }
 
     @Test
-    void a_node_that_stood_still_is_not_isolated() {
+    void a_stalled_node_is_not_isolated() {
         node.among(2, 3);
 
         node.after(Duration.ofMinutes(1));
 
         assertThat(node.swim.isolation()).isEqualTo(Isolation.CONNECTED);
-        assertThat(only(Output.IsolationChanged.class, node.outputs)).isEmpty();
+        assertThat(only(SwimOutput.IsolationChanged.class, node.outputs)).isEmpty();
     }
 
     @Test
-    void when_all_others_are_removed_there_is_nobody_left_to_be_cut_off_from() {
+    void isolation_ends_when_all_other_members_are_removed() {
         node.knowing(2, 3, 4, 5);
         node.run(Duration.ofMinutes(1));
 

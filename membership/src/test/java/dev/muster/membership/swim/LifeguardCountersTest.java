@@ -10,7 +10,7 @@ import static dev.muster.membership.swim.NodeUnderTest.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Message.Belief;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Lifeguard section IV.A, the local health multiplier; a test for each of its rows. We differ from
  * that column in two points: a failed probe costs at most two in all rather than one and two, and what others accuse too
- * costs nothing ({@link Rule#SHARED_BLAME}).
+ * costs nothing ({@link SwimRule#SHARED_BLAME}).
  */
 class LifeguardCountersTest {
     private static final Duration TIMEOUT = Duration.ofMillis(500);
@@ -36,24 +36,24 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isEqualTo(times);
     }
 
-    private long sequenceOf(Output.Send ping) {
-        return message(Message.Ping.class, ping).sequence();
+    private long sequenceOf(SwimOutput.Send ping) {
+        return message(SwimMessage.Ping.class, ping).sequence();
     }
 
     /** Probes somebody who stays silent, up to where the helpers were asked; returns the ping. */
-    private Output.Send probeUntilHelpersAreAsked() {
-        Output.Send ping = node.nextProbe();
+    private SwimOutput.Send probeUntilHelpersAreAsked() {
+        SwimOutput.Send ping = node.nextProbe();
         node.forget();
         node.run(TIMEOUT);
         return ping;
     }
 
     private List<NodeId> helpers() {
-        return addressees(Message.IndirectPing.class, node.outputs);
+        return addressees(SwimMessage.IndirectPing.class, node.outputs);
     }
 
     /** Somebody not asked for help speaks, so that the probe is not void. */
-    private void hearAnyone(Output.Send ping) {
+    private void hearAnyone(SwimOutput.Send ping) {
         node.hear(ping.to().equals(node(2)) ? 3 : 2);
     }
 
@@ -62,7 +62,7 @@ class LifeguardCountersTest {
     void a_direct_ack_improves_by_one() {
         node.knowing(2, 3);
         worsen(2);
-        Output.Send ping = node.nextProbe();
+        SwimOutput.Send ping = node.nextProbe();
 
         node.receive((int) ping.to().uid(), node.ack(sequenceOf(ping), ping.to()));
 
@@ -74,7 +74,7 @@ class LifeguardCountersTest {
     void an_indirect_ack_improves_by_one_at_the_end_of_the_period() {
         node.knowing(2, 3, 4, 5);
         worsen(1);
-        Output.Send ping = node.nextProbe();
+        SwimOutput.Send ping = node.nextProbe();
         node.forget();
         node.run(TIMEOUT.multipliedBy(2));
 
@@ -91,59 +91,59 @@ class LifeguardCountersTest {
     @Test
     void a_failed_probe_with_all_nacks_in_costs_nothing() {
         node.knowing(2, 3, 4, 5);
-        Output.Send ping = probeUntilHelpersAreAsked();
+        SwimOutput.Send ping = probeUntilHelpersAreAsked();
 
-        helpers().forEach(helper -> node.receive((int) helper.uid(), new Message.Nack(sequenceOf(ping))));
+        helpers().forEach(helper -> node.receive((int) helper.uid(), new SwimMessage.Nack(sequenceOf(ping))));
         node.run(TIMEOUT);
 
         assertThat(node.belief((int) ping.to().uid()).status()).isEqualTo(Status.SUSPECT);
         assertThat(node.swim.localHealth()).isZero();
-        assertThat(node.swim.count(Counter.NACKS_MISSED)).isZero();
+        assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isZero();
     }
 
     /** A failed probe and a missed nack: +1 for each; here at most 2 for the probe in all. */
     @Test
     void each_missing_nack_costs_one() {
         node.knowing(2, 3, 4, 5);
-        Output.Send ping = probeUntilHelpersAreAsked();
+        SwimOutput.Send ping = probeUntilHelpersAreAsked();
 
         helpers().stream()
                 .skip(1)
-                .forEach(helper -> node.receive((int) helper.uid(), new Message.Nack(sequenceOf(ping))));
+                .forEach(helper -> node.receive((int) helper.uid(), new SwimMessage.Nack(sequenceOf(ping))));
         node.run(TIMEOUT);
 
         assertThat(node.swim.localHealth()).isEqualTo(1);
-        assertThat(node.swim.count(Counter.NACKS_MISSED)).isEqualTo(1);
+        assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isEqualTo(1);
     }
 
     /** Missed nacks: at most +2 for each probe. */
     @Test
     void three_missing_nacks_cost_two() {
         node.knowing(2, 3, 4, 5, 6);
-        Output.Send ping = probeUntilHelpersAreAsked();
+        SwimOutput.Send ping = probeUntilHelpersAreAsked();
         assertThat(helpers()).hasSize(3);
 
         hearAnyone(ping);
         node.run(TIMEOUT);
 
         assertThat(node.swim.localHealth()).isEqualTo(2);
-        assertThat(node.swim.count(Counter.NACKS_MISSED)).isEqualTo(3);
+        assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isEqualTo(3);
     }
 
     /** A nack counts once, from a helper that was asked, under the probe's sequence. */
     @Test
-    void nacks_of_others_or_of_other_probes_or_twice_from_one_do_not_count() {
+    void unrelated_and_duplicate_nacks_are_ignored() {
         node.knowing(2, 3, 4, 5, 6);
-        Output.Send ping = probeUntilHelpersAreAsked();
+        SwimOutput.Send ping = probeUntilHelpersAreAsked();
         int one = (int) helpers().get(0).uid();
 
-        node.receive(one, new Message.Nack(sequenceOf(ping)));
-        node.receive(one, new Message.Nack(sequenceOf(ping)));
-        node.receive((int) helpers().get(1).uid(), new Message.Nack(sequenceOf(ping) + 1));
-        node.receive((int) ping.to().uid(), new Message.Nack(sequenceOf(ping)));
+        node.receive(one, new SwimMessage.Nack(sequenceOf(ping)));
+        node.receive(one, new SwimMessage.Nack(sequenceOf(ping)));
+        node.receive((int) helpers().get(1).uid(), new SwimMessage.Nack(sequenceOf(ping) + 1));
+        node.receive((int) ping.to().uid(), new SwimMessage.Nack(sequenceOf(ping)));
         node.run(TIMEOUT);
 
-        assertThat(node.swim.count(Counter.NACKS_MISSED)).isEqualTo(2);
+        assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isEqualTo(2);
     }
 
     /** A failed probe without helpers: +1. */
@@ -161,9 +161,9 @@ class LifeguardCountersTest {
     /** As in the paper: +1 for a failed probe, as there are no nacks to tell otherwise. */
     @Test
     void without_nacks_a_failed_probe_costs_one() {
-        EnumSet<Rule> rules = EnumSet.complementOf(EnumSet.of(Rule.NACKS));
+        EnumSet<SwimRule> rules = EnumSet.complementOf(EnumSet.of(SwimRule.NACKS));
         NodeUnderTest plain = new NodeUnderTest(SwimSettings.lan(), rules, 1, 0).knowing(2, 3, 4, 5);
-        Output.Send ping = plain.nextProbe();
+        SwimOutput.Send ping = plain.nextProbe();
         plain.run(TIMEOUT);
         plain.hear(ping.to().equals(node(2)) ? 3 : 2);
 
@@ -172,42 +172,42 @@ class LifeguardCountersTest {
         assertThat(plain.swim.localHealth()).isEqualTo(1);
     }
 
-    /** Ours: {@link Rule#SHARED_BLAME}. */
+    /** Ours: {@link SwimRule#SHARED_BLAME}. */
     @Test
-    void a_target_that_others_accuse_too_costs_nothing() {
+    void a_failed_probe_of_a_target_that_others_suspect_costs_nothing() {
         node.knowing(2, 3, 4, 5);
-        Output.Send ping = probeUntilHelpersAreAsked();
+        SwimOutput.Send ping = probeUntilHelpersAreAsked();
         int target = (int) ping.to().uid();
 
         node.hear(target == 2 ? 3 : 2, suspect(target, 0, 77));
         node.run(TIMEOUT);
 
-        assertThat(node.belief(target).suspecting().contains(OWN)).isTrue();
+        assertThat(node.belief(target).suspectingNodes().contains(OWN)).isTrue();
         assertThat(node.swim.localHealth()).isZero();
     }
 
-    /** Ours: {@link Rule#SHARED_BLAME}. */
+    /** Ours: {@link SwimRule#SHARED_BLAME}. */
     @Test
-    void the_missing_nack_of_a_helper_that_others_accuse_costs_nothing() {
+    void a_missing_nack_from_a_helper_that_others_suspect_costs_nothing() {
         node.knowing(2, 3, 4, 5);
-        Output.Send ping = probeUntilHelpersAreAsked();
+        SwimOutput.Send ping = probeUntilHelpersAreAsked();
         List<NodeId> helpers = helpers();
 
         node.hear((int) helpers.get(0).uid(), suspect((int) helpers.get(1).uid(), 0, 77));
-        node.receive((int) helpers.get(0).uid(), new Message.Nack(sequenceOf(ping)));
-        node.receive((int) helpers.get(2).uid(), new Message.Nack(sequenceOf(ping)));
+        node.receive((int) helpers.get(0).uid(), new SwimMessage.Nack(sequenceOf(ping)));
+        node.receive((int) helpers.get(2).uid(), new SwimMessage.Nack(sequenceOf(ping)));
         node.run(TIMEOUT);
 
-        assertThat(node.swim.count(Counter.NACKS_MISSED)).isZero();
+        assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isZero();
         assertThat(node.swim.localHealth()).isZero();
     }
 
-    /** Without {@link Rule#SHARED_BLAME} it costs what Lifeguard says. */
+    /** Without {@link SwimRule#SHARED_BLAME} it costs what Lifeguard says. */
     @Test
-    void without_shared_blame_a_target_that_others_accuse_costs_each_missing_nack() {
-        EnumSet<Rule> rules = EnumSet.complementOf(EnumSet.of(Rule.SHARED_BLAME));
+    void without_shared_blame_missing_nacks_count_even_if_others_suspect_the_target() {
+        EnumSet<SwimRule> rules = EnumSet.complementOf(EnumSet.of(SwimRule.SHARED_BLAME));
         NodeUnderTest plain = new NodeUnderTest(SwimSettings.lan(), rules, 1, 0).knowing(2, 3, 4, 5);
-        Output.Send ping = plain.nextProbe();
+        SwimOutput.Send ping = plain.nextProbe();
         plain.run(TIMEOUT);
         int target = (int) ping.to().uid();
 
@@ -219,7 +219,7 @@ class LifeguardCountersTest {
 
     /** Refuting a suspicion about itself: +1 for each incarnation (memberlist: for each message). */
     @Test
-    void a_refutation_costs_one_for_each_accused_incarnation() {
+    void a_refutation_costs_one_for_each_suspected_incarnation() {
         node.knowing(2, 3);
 
         node.hear(2, suspect(OWN, 0, 2));
@@ -229,14 +229,15 @@ class LifeguardCountersTest {
 
         node.hear(2, suspect(OWN, 1, 2));
         assertThat(node.swim.localHealth()).isEqualTo(2);
-        assertThat(node.swim.count(Counter.REFUTATIONS)).isEqualTo(2);
+        assertThat(node.swim.count(SwimCounter.REFUTATIONS)).isEqualTo(2);
     }
 
     /** A suspicion that comes with an ack counts, too. */
     @Test
-    void an_accusation_that_an_ack_carries_costs_one() {
+    void a_suspicion_reported_in_an_ack_costs_one() {
         node.knowing(2, 3);
-        Message.Ack ack = new Message.Ack(5, node(2), Optional.of(new Belief(Status.SUSPECT, 0)), node.swim.digest());
+        SwimMessage.Ack ack = new SwimMessage.Ack(
+                5, node(2), Optional.of(new RecipientStatus(Status.SUSPECT, 0)), node.swim.digest());
 
         node.receive(2, ack);
         node.receive(2, ack);
@@ -249,7 +250,7 @@ class LifeguardCountersTest {
     @Test
     void a_timer_more_than_a_quarter_of_a_period_late_costs_one() {
         node.knowing(2, 3);
-        Output.Send ping = node.nextProbe();
+        SwimOutput.Send ping = node.nextProbe();
         node.receive((int) ping.to().uid(), node.ack(sequenceOf(ping), ping.to()));
 
         node.hear(2, alive(2, 1));
@@ -268,7 +269,7 @@ class LifeguardCountersTest {
 
     /** News that come after a quiet time are to be passed on from now on, and not since the last time there were any. */
     @Test
-    void news_and_strangers_after_a_quiet_time_make_no_timer_late() {
+    void new_work_after_an_idle_time_does_not_count_as_a_late_tick() {
         node.among(2, 3);
         node.run(PERIOD.multipliedBy(20).plusMillis(500));
 
@@ -289,13 +290,13 @@ class LifeguardCountersTest {
 
         node.run(PERIOD);
 
-        assertThat(node.swim.count(Counter.PROBES_VOID)).isEqualTo(1);
+        assertThat(node.swim.count(SwimCounter.PROBES_VOID)).isEqualTo(1);
         assertThat(node.swim.localHealth()).isEqualTo(1);
     }
 
-    /** From 0 to 8, it scales the interval and the time-out; at 8 they are 9 s and 4.5 s. */
+    /** From 0 to 8, it scales the interval and the timeout; at 8 they are 9 s and 4.5 s. */
     @Test
-    void at_its_worst_the_interval_is_9_s_and_the_time_out_is_4_and_a_half() {
+    void at_the_worst_local_health_the_interval_is_9_s_and_the_timeout_4500_ms() {
         node.knowing(2, 3, 4);
         for (int time = 0; time < 12; time++) {
             node.hear(3, suspect(OWN, node.swim.incarnation(), 3));
@@ -303,8 +304,8 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isEqualTo(8);
         node.run(PERIOD);
         node.forget();
-        Output.Send ping =
-                sends(Message.Ping.class, node.outputs).stream().findFirst().orElseGet(node::nextProbe);
+        SwimOutput.Send ping =
+                sends(SwimMessage.Ping.class, node.outputs).stream().findFirst().orElseGet(node::nextProbe);
         node.forget();
 
         node.run(Duration.ofMillis(4_500).minusNanos(1));
@@ -318,19 +319,21 @@ class LifeguardCountersTest {
                 .isEqualTo(alive((int) ping.to().uid()));
         node.run(Duration.ofNanos(1));
         assertThat(node.belief((int) ping.to().uid()).status()).isEqualTo(Status.SUSPECT);
-        assertThat(sends(Message.Ping.class, node.outputs)).as("the next probe").hasSize(1);
+        assertThat(sends(SwimMessage.Ping.class, node.outputs))
+                .as("the next probe")
+                .hasSize(1);
     }
 
     /** Lifeguard section IV.A is a switch for simulations. */
     @Test
-    void without_local_health_nothing_counts() {
-        EnumSet<Rule> rules = EnumSet.complementOf(EnumSet.of(Rule.LOCAL_HEALTH, Rule.LATE_TIMERS));
+    void without_the_local_health_rule_the_score_stays_zero() {
+        EnumSet<SwimRule> rules = EnumSet.complementOf(EnumSet.of(SwimRule.LOCAL_HEALTH, SwimRule.LATE_TIMERS));
         NodeUnderTest plain = new NodeUnderTest(SwimSettings.lan(), rules, 1, 0).knowing(2);
 
         plain.run(PERIOD.multipliedBy(3));
         plain.hear(2, suspect(OWN, 0, 2));
 
-        assertThat(plain.swim.count(Counter.REFUTATIONS)).isEqualTo(1);
+        assertThat(plain.swim.count(SwimCounter.REFUTATIONS)).isEqualTo(1);
         assertThat(plain.swim.localHealth()).isZero();
     }
 }

@@ -11,51 +11,51 @@ class LiveClockTest {
     private final LiveClock clock = new LiveClock(GAP, 500);
 
     @Test
-    void while_others_are_heard_live_time_runs_as_time_does() {
-        clock.heard(1_500);
-        clock.heard(3_000);
+    void advances_with_real_time_while_packets_arrive() {
+        clock.recordPacket(1_500);
+        clock.recordPacket(3_000);
 
-        assertThat(clock.at(4_000)).isEqualTo(3_500);
-        assertThat(clock.heardCount()).isEqualTo(2);
+        assertThat(clock.liveTimeNanos(4_000)).isEqualTo(3_500);
+        assertThat(clock.packetCount()).isEqualTo(2);
     }
 
     @Test
-    void silence_counts_up_to_the_longest_gap() {
-        clock.heard(1_500);
+    void silence_counts_only_up_to_the_limit() {
+        clock.recordPacket(1_500);
 
-        assertThat(clock.at(3_500)).isEqualTo(3_000);
-        assertThat(clock.at(90_000)).isEqualTo(3_000);
+        assertThat(clock.liveTimeNanos(3_500)).isEqualTo(3_000);
+        assertThat(clock.liveTimeNanos(90_000)).isEqualTo(3_000);
 
-        clock.heard(90_000);
+        clock.recordPacket(90_000);
 
-        assertThat(clock.at(90_000)).isEqualTo(3_000);
-        assertThat(clock.at(90_100)).isEqualTo(3_100);
+        assertThat(clock.liveTimeNanos(90_000)).isEqualTo(3_000);
+        assertThat(clock.liveTimeNanos(90_100)).isEqualTo(3_100);
     }
 
     @Test
     void a_stall_counts_neither_as_live_time_nor_as_silence() {
-        clock.heard(1_500);
-        clock.stalled(50_000);
+        clock.recordPacket(1_500);
+        clock.recordStall(50_000);
 
-        assertThat(clock.silentNanos(52_000)).isEqualTo(500);
-        assertThat(clock.at(52_000)).isEqualTo(1_500);
+        assertThat(clock.silenceNanos(52_000)).isEqualTo(500);
+        assertThat(clock.liveTimeNanos(52_000)).isEqualTo(1_500);
     }
 
     @Test
-    void after_a_stall_hearing_starts_silence_anew() {
-        clock.stalled(50_000);
-        clock.heard(51_000);
+    void a_packet_after_a_stall_resets_the_silence() {
+        clock.recordStall(50_000);
+        clock.recordPacket(51_000);
 
-        assertThat(clock.silentNanos(51_700)).isEqualTo(700);
+        assertThat(clock.silenceNanos(51_700)).isEqualTo(700);
     }
 
     @Test
-    void what_remains_is_never_when_it_would_take_more_silence_than_counts() {
-        clock.heard(500);
+    void a_time_beyond_the_silence_limit_is_never_reached_without_a_packet() {
+        clock.recordPacket(500);
 
-        assertThat(clock.remaining(600, 1_000)).isEqualTo(900);
-        assertThat(clock.remaining(600, 2_000)).isEqualTo(1_900);
-        assertThat(clock.remaining(600, 2_001)).isEqualTo(Long.MAX_VALUE);
-        assertThat(clock.remaining(90_000, 1_000)).isZero();
+        assertThat(clock.nanosUntil(600, 1_000)).isEqualTo(900);
+        assertThat(clock.nanosUntil(600, 2_000)).isEqualTo(1_900);
+        assertThat(clock.nanosUntil(600, 2_001)).isEqualTo(Long.MAX_VALUE);
+        assertThat(clock.nanosUntil(90_000, 1_000)).isZero();
     }
 }

@@ -24,11 +24,11 @@ class LocalHealthTest {
     }
 
     @Test
-    void durations_stretch_to_one_plus_the_score() {
-        assertThat(health.stretched(1_000)).isEqualTo(1_000);
+    void scales_durations_by_one_plus_the_score() {
+        assertThat(health.scale(1_000)).isEqualTo(1_000);
 
         health.worsen(8);
 
-        assertThat(health.stretched(1_000)).isEqualTo(9_000);
+        assertThat(health.scale(1_000)).isEqualTo(9_000);
     }
 }

@@ -8,8 +8,8 @@ import static dev.muster.membership.swim.NodeUnderTest.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -23,36 +23,39 @@ class MemberTableTest {
     private final MemberTable table = new MemberTable();
 
     /** Any fact at one of {@code addresses} addresses. */
-    private static Fact any(RandomGenerator random, int addresses) {
+    private static MemberState any(RandomGenerator random, int addresses) {
         int number = random.nextInt(addresses);
-        Fact fact = Fact.alive(run(number, 1 + random.nextInt(3)), 0).aliveAt(random.nextInt(5));
+        MemberState memberState =
+                MemberState.alive(run(number, 1 + random.nextInt(3)), 0).aliveAt(random.nextInt(5));
         return switch (random.nextInt(4)) {
-            case 0 -> fact.suspectedBy(SuspectingNodes.of(9));
-            case 1 -> fact.suspectedBy(SuspectingNodes.of(9)).unreachable();
-            case 2 -> fact.leaving();
-            default -> fact;
+            case 0 -> memberState.suspectedBy(SuspectingNodes.of(9));
+            case 1 -> memberState.suspectedBy(SuspectingNodes.of(9)).asUnreachable();
+            case 2 -> memberState.asLeaving();
+            default -> memberState;
         };
     }
 
     @Test
-    void it_holds_what_a_hash_map_by_address_holds() {
+    void behaves_like_a_hash_map_keyed_by_address() {
         for (long seed = 0; seed < 30; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
             int addresses = 1 + random.nextInt(200);
             MemberTable any = new MemberTable();
-            Map<String, Fact> model = new HashMap<>();
+            Map<String, MemberState> model = new HashMap<>();
             for (int step = 0; step < 2_000; step++) {
-                Fact fact = any(random, addresses);
+                MemberState memberState = any(random, addresses);
                 if (random.nextInt(3) == 0) {
-                    any.remove(fact.node());
-                    model.remove(fact.node().address());
+                    any.remove(memberState.node());
+                    model.remove(memberState.node().address());
                 } else {
-                    any.put(fact);
-                    model.put(fact.node().address(), fact);
+                    any.put(memberState);
+                    model.put(memberState.node().address(), memberState);
                 }
                 NodeId asked = any(random, addresses).node();
-                Fact expected = model.get(asked.address());
-                assertThat(any.at(asked)).as("seed %d step %d", seed, step).isEqualTo(expected);
+                MemberState expected = model.get(asked.address());
+                assertThat(any.findByAddress(asked))
+                        .as("seed %d step %d", seed, step)
+                        .isEqualTo(expected);
                 assertThat(any.find(asked))
                         .as("seed %d step %d", seed, step)
                         .isEqualTo(expected != null && expected.node().equals(asked) ? expected : null);
@@ -61,56 +64,57 @@ class MemberTableTest {
         }
     }
 
-    private static void requireSame(MemberTable table, Collection<Fact> model, long seed) {
-        List<Fact> all = new ArrayList<>();
-        table.forEachIn(fact -> true, all::add);
+    private static void requireSame(MemberTable table, Collection<MemberState> model, long seed) {
+        List<MemberState> all = new ArrayList<>();
+        table.forEachMatching(memberState -> true, all::add);
         assertThat(all).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(model);
         assertThat(table.size()).as("seed %d", seed).isEqualTo(model.size());
-        assertThat(table.reachable()).as("seed %d", seed).isEqualTo((int) model.stream()
-                .filter(fact -> fact.status() != Status.UNREACHABLE)
+        assertThat(table.reachableCount()).as("seed %d", seed).isEqualTo((int) model.stream()
+                .filter(memberState -> memberState.status() != Status.UNREACHABLE)
                 .count());
         assertThat(table.digest())
                 .as("seed %d", seed)
                 .isEqualTo(model.stream().mapToLong(MemberTable::hash).sum());
         for (int bucket = 0; bucket < PacketCodec.BUCKETS; bucket++) {
             int chosen = bucket;
-            assertThat(table.sum(bucket))
+            assertThat(table.bucketChecksum(bucket))
                     .as("seed %d bucket %d", seed, bucket)
                     .isEqualTo(model.stream()
-                            .filter(fact -> MemberTable.bucketOf(fact.node()) == chosen)
-                            .mapToInt(fact -> (int) MemberTable.hash(fact))
+                            .filter(memberState -> MemberTable.bucketOf(memberState.node()) == chosen)
+                            .mapToInt(memberState -> (int) MemberTable.hash(memberState))
                             .sum());
         }
     }
 
     @Test
-    void digests_differ_when_one_belief_differs_but_for_who_is_unreachable_and_who_accuses() {
-        Fact fact = alive(2, 3);
+    void the_digest_covers_member_states_except_unreachable_and_suspecting_nodes() {
+        MemberState memberState = alive(2, 3);
 
         assertThat(List.of(
-                        MemberTable.hash(fact),
+                        MemberTable.hash(memberState),
                         MemberTable.hash(alive(2, 4)),
                         MemberTable.hash(alive(3, 3)),
-                        MemberTable.hash(fact.leaving()),
-                        MemberTable.hash(fact.suspectedBy(SuspectingNodes.of(3))),
-                        MemberTable.hash(fact.describedBy(new Metadata(1, new byte[0])))))
+                        MemberTable.hash(memberState.asLeaving()),
+                        MemberTable.hash(memberState.suspectedBy(SuspectingNodes.of(3))),
+                        MemberTable.hash(memberState.withMetadata(new Metadata(1, new byte[0])))))
                 .doesNotHaveDuplicates();
         assertThat(MemberTable.hash(unreachable(2, 3))).isZero();
-        assertThat(MemberTable.hash(fact.suspectedBy(SuspectingNodes.of(3))))
-                .isEqualTo(MemberTable.hash(fact.suspectedBy(SuspectingNodes.of(4, 5))));
+        assertThat(MemberTable.hash(memberState.suspectedBy(SuspectingNodes.of(3))))
+                .isEqualTo(MemberTable.hash(memberState.suspectedBy(SuspectingNodes.of(4, 5))));
     }
 
     @Test
-    void picks_are_different_nodes_that_fit_each_with_equal_chance() {
+    void picks_distinct_matching_members_uniformly() {
         for (int number = 1; number <= 40; number++) {
             table.put(alive(number));
         }
         RandomGenerator random = new SplittableRandom(1);
         Map<NodeId, Integer> picked = new HashMap<>();
         for (int round = 0; round < 8_000; round++) {
-            List<Fact> three = table.pick(3, random, fact -> fact.node().uid() > 10);
+            List<MemberState> three = table.pickRandom(
+                    3, random, memberState -> memberState.node().uid() > 10);
             assertThat(three).hasSize(3).doesNotHaveDuplicates();
-            three.forEach(fact -> picked.merge(fact.node(), 1, Integer::sum));
+            three.forEach(memberState -> picked.merge(memberState.node(), 1, Integer::sum));
         }
 
         assertThat(picked).hasSize(30);
@@ -118,37 +122,41 @@ class MemberTableTest {
     }
 
     @Test
-    void when_fewer_fit_than_are_wanted_all_of_them_are_picked() {
+    void picks_all_matching_members_if_there_are_fewer_than_requested() {
         for (int number = 1; number <= 100; number++) {
             table.put(alive(number));
         }
 
-        assertThat(table.pick(3, new SplittableRandom(1), fact -> fact.node().uid() <= 2))
+        assertThat(table.pickRandom(
+                        3,
+                        new SplittableRandom(1),
+                        memberState -> memberState.node().uid() <= 2))
                 .containsExactlyInAnyOrder(alive(1), alive(2));
-        assertThat(table.pick(3, new SplittableRandom(1), fact -> false)).isEmpty();
+        assertThat(table.pickRandom(3, new SplittableRandom(1), memberState -> false))
+                .isEmpty();
     }
 
     @Test
-    void of_too_many_tombstones_the_oldest_is_dropped() {
-        for (int number = 0; number <= MemberTable.MOST_TOMBSTONES; number++) {
-            table.bury(alive(number + 1).ended(Status.REMOVED), number);
+    void evicts_the_oldest_tombstone_at_the_limit() {
+        for (int number = 0; number <= MemberTable.MAX_TOMBSTONES; number++) {
+            table.addTombstone(alive(number + 1).withFinalStatus(Status.REMOVED), number);
         }
 
-        assertThat(table.tombstone(node(1))).isNull();
-        assertThat(table.tombstone(node(2))).isNotNull();
-        assertThat(table.tombstone(node(MemberTable.MOST_TOMBSTONES + 1))).isNotNull();
+        assertThat(table.findTombstone(node(1))).isNull();
+        assertThat(table.findTombstone(node(2))).isNotNull();
+        assertThat(table.findTombstone(node(MemberTable.MAX_TOMBSTONES + 1))).isNotNull();
     }
 
     @Test
-    void tombstones_decay_when_their_life_is_over() {
-        table.bury(alive(2).ended(Status.LEFT), 0);
-        table.bury(alive(3).ended(Status.LEFT), 2 * SECOND);
+    void tombstones_expire_after_their_lifetime() {
+        table.addTombstone(alive(2).withFinalStatus(Status.LEFT), 0);
+        table.addTombstone(alive(3).withFinalStatus(Status.LEFT), 2 * SECOND);
 
-        table.decay(10 * SECOND, 10 * SECOND);
-        assertThat(table.tombstone(node(2))).isNotNull();
+        table.expireTombstones(10 * SECOND, 10 * SECOND);
+        assertThat(table.findTombstone(node(2))).isNotNull();
 
-        table.decay(11 * SECOND, 10 * SECOND);
-        assertThat(table.tombstone(node(2))).isNull();
-        assertThat(table.tombstone(node(3))).isNotNull();
+        table.expireTombstones(11 * SECOND, 10 * SECOND);
+        assertThat(table.findTombstone(node(2))).isNull();
+        assertThat(table.findTombstone(node(3))).isNotNull();
     }
 }

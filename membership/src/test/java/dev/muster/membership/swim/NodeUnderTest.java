@@ -1,9 +1,9 @@
 package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.Message.Belief;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +28,7 @@ final class NodeUnderTest {
     /** Peers that answer pings and indirect pings at once, in {@link #run}. */
     final TreeSet<Integer> answering = new TreeSet<>();
     /** All outputs since the last {@link #forget}. */
-    final List<Output> outputs = new ArrayList<>();
+    final List<SwimOutput> outputs = new ArrayList<>();
 
     long nowNanos;
 
@@ -37,12 +37,12 @@ final class NodeUnderTest {
     }
 
     NodeUnderTest(SwimSettings settings) {
-        this(settings, EnumSet.allOf(Rule.class), 1, 0);
+        this(settings, EnumSet.allOf(SwimRule.class), 1, 0);
     }
 
-    NodeUnderTest(SwimSettings settings, EnumSet<Rule> rules, long seed, long startNanos) {
+    NodeUnderTest(SwimSettings settings, EnumSet<SwimRule> rules, long seed, long startNanos) {
         nowNanos = startNanos;
-        swim = Swim.keeping(rules, alive(OWN), settings, new SplittableRandom(seed), startNanos);
+        swim = Swim.withRules(rules, alive(OWN), settings, new SplittableRandom(seed), startNanos);
     }
 
     static NodeId node(int number) {
@@ -54,28 +54,29 @@ final class NodeUnderTest {
         return new NodeId("node-" + number, 7_000, uid);
     }
 
-    static Fact alive(int number) {
-        return Fact.alive(node(number), BIRTH_MILLIS + number);
+    static MemberState alive(int number) {
+        return MemberState.alive(node(number), BIRTH_MILLIS + number);
     }
 
-    static Fact alive(int number, long incarnation) {
+    static MemberState alive(int number, long incarnation) {
         return alive(number).aliveAt(incarnation);
     }
 
-    static Fact suspect(int number, long incarnation, long... suspecting) {
+    static MemberState suspect(int number, long incarnation, long... suspecting) {
         return alive(number, incarnation).suspectedBy(SuspectingNodes.of(suspecting));
     }
 
-    static Fact unreachable(int number, long incarnation, long... suspecting) {
-        return suspect(number, incarnation, suspecting).unreachable();
+    static MemberState unreachable(int number, long incarnation, long... suspecting) {
+        return suspect(number, incarnation, suspecting).asUnreachable();
     }
 
     /** Makes the peers known as alive, and passes on all news of that, so that later packets are bare. */
     NodeUnderTest knowing(int... peers) {
-        Fact[] facts = Arrays.stream(peers).mapToObj(NodeUnderTest::alive).toArray(Fact[]::new);
-        for (int next = 0; next < facts.length; next += PacketCodec.MOST_FACTS) {
-            int end = Math.min(facts.length, next + PacketCodec.MOST_FACTS);
-            receive(peers[0], new Message.Gossip(), Arrays.copyOfRange(facts, next, end));
+        MemberState[] facts =
+                Arrays.stream(peers).mapToObj(NodeUnderTest::alive).toArray(MemberState[]::new);
+        for (int next = 0; next < facts.length; next += PacketCodec.MAX_STATES_PER_LIST) {
+            int end = Math.min(facts.length, next + PacketCodec.MAX_STATES_PER_LIST);
+            receive(peers[0], new SwimMessage.Gossip(), Arrays.copyOfRange(facts, next, end));
         }
         forget();
         return this;
@@ -87,20 +88,20 @@ final class NodeUnderTest {
         return knowing(peers);
     }
 
-    List<Output> receive(int from, Message message, Fact... gossip) {
+    List<SwimOutput> receive(int from, SwimMessage message, MemberState... gossip) {
         return receive(node(from), 0, message, gossip);
     }
 
-    List<Output> receive(NodeId from, long incarnation, Message message, Fact... gossip) {
+    List<SwimOutput> receive(NodeId from, long incarnation, SwimMessage message, MemberState... gossip) {
         return keep(swim.receive(nowNanos, new Packet(from, incarnation, message, List.of(gossip))));
     }
 
     /** Hears facts from peer {@code from}. */
-    List<Output> hear(int from, Fact... gossip) {
-        return receive(from, new Message.Gossip(), gossip);
+    List<SwimOutput> hear(int from, MemberState... gossip) {
+        return receive(from, new SwimMessage.Gossip(), gossip);
     }
 
-    List<Output> keep(List<Output> more) {
+    List<SwimOutput> keep(List<SwimOutput> more) {
         outputs.addAll(more);
         return more;
     }
@@ -110,7 +111,7 @@ final class NodeUnderTest {
     }
 
     /** Lets {@code duration} pass without an input, then ticks; as {@link #run} otherwise. */
-    List<Output> after(Duration duration) {
+    List<SwimOutput> after(Duration duration) {
         int before = outputs.size();
         nowNanos += duration.toNanos();
         answer(keep(swim.tick(nowNanos)));
@@ -118,7 +119,7 @@ final class NodeUnderTest {
     }
 
     /** Ticks when due, for {@code duration}; peers that are {@link #answering} do so. Returns all outputs. */
-    List<Output> run(Duration duration) {
+    List<SwimOutput> run(Duration duration) {
         int before = outputs.size();
         long endNanos = nowNanos + duration.toNanos();
         while (swim.nextTickNanos() - endNanos <= 0) {
@@ -129,18 +130,18 @@ final class NodeUnderTest {
         return outputs.subList(before, outputs.size());
     }
 
-    private void answer(List<Output> asked) {
-        for (Output.Send send : sends(asked)) {
-            Message message = send.packet().message();
+    private void answer(List<SwimOutput> asked) {
+        for (SwimOutput.Send send : sends(asked)) {
+            SwimMessage message = send.packet().message();
             if (!isAnswering(send.to())) {
                 continue;
             }
-            if (message instanceof Message.Ping ping) {
+            if (message instanceof SwimMessage.Ping ping) {
                 answer(keep(swim.receive(nowNanos, from(send.to(), ack(ping.sequence(), ping.target())))));
-            } else if (message instanceof Message.IndirectPing ping) {
-                Message answer = isAnswering(ping.target())
+            } else if (message instanceof SwimMessage.IndirectPing ping) {
+                SwimMessage answer = isAnswering(ping.target())
                         ? ack(ping.sequence(), ping.target())
-                        : new Message.Nack(ping.sequence());
+                        : new SwimMessage.Nack(ping.sequence());
                 answer(keep(swim.receive(nowNanos, from(send.to(), answer))));
             }
         }
@@ -155,22 +156,23 @@ final class NodeUnderTest {
                 && node((int) target.uid()).equals(target);
     }
 
-    private Packet from(NodeId sender, Message message) {
-        return new Packet(sender, swim.find(sender).map(Fact::incarnation).orElse(0L), message, List.of());
+    private Packet from(NodeId sender, SwimMessage message) {
+        return new Packet(
+                sender, swim.find(sender).map(MemberState::incarnation).orElse(0L), message, List.of());
     }
 
     /** An ack that holds this node for alive and differs in nothing. */
-    Message.Ack ack(long sequence, NodeId subject) {
-        return new Message.Ack(
-                sequence, subject, Optional.of(new Belief(Status.ALIVE, swim.incarnation())), swim.digest());
+    SwimMessage.Ack ack(long sequence, NodeId subject) {
+        return new SwimMessage.Ack(
+                sequence, subject, Optional.of(new RecipientStatus(Status.ALIVE, swim.incarnation())), swim.digest());
     }
 
     /** Ticks until this node pings in its own turn; returns the ping. The peers stay silent. */
-    Output.Send nextProbe() {
+    SwimOutput.Send nextProbe() {
         for (int ticks = 0; ticks < 1_000; ticks++) {
             nowNanos = later(nowNanos, swim.nextTickNanos());
-            for (Output.Send send : sends(keep(swim.tick(nowNanos)))) {
-                if (send.packet().message() instanceof Message.Ping) {
+            for (SwimOutput.Send send : sends(keep(swim.tick(nowNanos)))) {
+                if (send.packet().message() instanceof SwimMessage.Ping) {
                     return send;
                 }
             }
@@ -178,35 +180,35 @@ final class NodeUnderTest {
         throw new AssertionError("no probe in 1000 ticks");
     }
 
-    Fact belief(int number) {
+    MemberState belief(int number) {
         return swim.find(node(number)).orElseThrow(() -> new AssertionError("unknown: " + node(number)));
     }
 
-    static List<Output.Send> sends(List<Output> outputs) {
-        return only(Output.Send.class, outputs);
+    static List<SwimOutput.Send> sends(List<SwimOutput> outputs) {
+        return only(SwimOutput.Send.class, outputs);
     }
 
-    static List<Output.Changed> changes(List<Output> outputs) {
-        return only(Output.Changed.class, outputs);
+    static List<SwimOutput.MemberChanged> changes(List<SwimOutput> outputs) {
+        return only(SwimOutput.MemberChanged.class, outputs);
     }
 
-    static <T extends Output> List<T> only(Class<T> kind, List<Output> outputs) {
+    static <T extends SwimOutput> List<T> only(Class<T> kind, List<SwimOutput> outputs) {
         return outputs.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
     /** The packets in {@code outputs} whose message is of {@code kind}. */
-    static List<Output.Send> sends(Class<? extends Message> kind, List<Output> outputs) {
+    static List<SwimOutput.Send> sends(Class<? extends SwimMessage> kind, List<SwimOutput> outputs) {
         return sends(outputs).stream()
                 .filter(send -> kind.isInstance(send.packet().message()))
                 .toList();
     }
 
     /** To whom messages of {@code kind} went, ascending. */
-    static List<NodeId> addressees(Class<? extends Message> kind, List<Output> outputs) {
-        return sends(kind, outputs).stream().map(Output.Send::to).sorted().toList();
+    static List<NodeId> addressees(Class<? extends SwimMessage> kind, List<SwimOutput> outputs) {
+        return sends(kind, outputs).stream().map(SwimOutput.Send::to).sorted().toList();
     }
 
-    static <T extends Message> T message(Class<T> kind, Output.Send send) {
+    static <T extends SwimMessage> T message(Class<T> kind, SwimOutput.Send send) {
         return kind.cast(send.packet().message());
     }
 }

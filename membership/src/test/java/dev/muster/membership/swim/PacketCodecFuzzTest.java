@@ -3,7 +3,7 @@ package dev.muster.membership.swim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.SwimMessage.Packet;
 import dev.muster.membership.wire.MalformedFrameException;
 
 /**
@@ -24,8 +24,8 @@ class PacketCodecFuzzTest {
 
         assertThat(codec.decode(codec.encode(packet))).isEqualTo(packet);
         packet.gossip()
-                .forEach(fact -> assertThat(CodecSamples.encodedBytes(fact))
-                        .as("%s", fact)
-                        .isLessThanOrEqualTo(PacketCodec.sizeOf(fact)));
+                .forEach(memberState -> assertThat(CodecSamples.encodedBytes(memberState))
+                        .as("%s", memberState)
+                        .isLessThanOrEqualTo(PacketCodec.maxEncodedSize(memberState)));
     }
 }

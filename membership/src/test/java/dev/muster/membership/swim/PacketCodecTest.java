@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.fail;
 
 import com.sun.management.ThreadMXBean;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
+import dev.muster.membership.swim.SwimMessage.Packet;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.io.IOException;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 
 class PacketCodecTest {
     private static final int PACKET_BYTES = 1_400;
-    private static final long MOST_ALLOCATED_BYTES = 64 * 1_024;
+    private static final long MAX_ALLOCATED_BYTES = 64 * 1_024;
 
     private final PacketCodec codec = new PacketCodec("test");
 
@@ -55,19 +55,19 @@ class PacketCodecTest {
     }
 
     @Test
-    void the_samples_are_of_every_kind() {
+    void the_samples_cover_every_message_type() {
         TreeSet<String> sampled = new TreeSet<>();
         samples(1).forEach(packet -> sampled.add(packet.message().getClass().getSimpleName()));
 
         assertThat(sampled)
-                .containsExactlyElementsOf(Arrays.stream(Message.class.getPermittedSubclasses())
+                .containsExactlyElementsOf(Arrays.stream(SwimMessage.class.getPermittedSubclasses())
                         .map(Class::getSimpleName)
                         .sorted()
                         .toList());
     }
 
     @Test
-    void every_packet_comes_back() {
+    void every_packet_round_trips() {
         for (long seed = 0; seed < 100; seed++) {
             for (Packet packet : samples(seed)) {
                 assertThat(codec.decode(codec.encode(packet)))
@@ -78,23 +78,25 @@ class PacketCodecTest {
     }
 
     @Test
-    void a_fact_takes_no_more_bytes_than_is_reckoned_and_hardly_fewer() {
+    void the_size_estimate_of_a_member_state_is_a_tight_upper_bound() {
         RandomGenerator random = new SplittableRandom(1);
         for (int index = 0; index < 2_000; index++) {
-            Fact fact = CodecSamples.fact(random);
-            int bytes = CodecSamples.encodedBytes(fact);
+            MemberState memberState = CodecSamples.memberState(random);
+            int bytes = CodecSamples.encodedBytes(memberState);
 
-            assertThat(PacketCodec.sizeOf(fact)).as("%s", fact).isBetween(bytes, bytes + 4);
+            assertThat(PacketCodec.maxEncodedSize(memberState))
+                    .as("%s", memberState)
+                    .isBetween(bytes, bytes + 4);
         }
     }
 
     @Test
-    void what_a_newer_version_appends_to_a_fact_or_to_the_message_is_skipped() {
-        Fact fact = NodeUnderTest.alive(2, 5);
-        Packet packet = new Packet(NodeUnderTest.node(3), 7, new Message.Nack(9), List.of(fact));
+    void skips_fields_that_a_newer_version_appends_to_a_state_or_message() {
+        MemberState memberState = NodeUnderTest.alive(2, 5);
+        Packet packet = new Packet(NodeUnderTest.node(3), 7, new SwimMessage.Nack(9), List.of(memberState));
         byte[] bytes = codec.encode(packet);
-        int factLength = CodecSamples.encodedBytes(fact) - 1;
-        int lengthAt = indexOfFact(bytes, fact);
+        int factLength = CodecSamples.encodedBytes(memberState) - 1;
+        int lengthAt = indexOfFact(bytes, memberState);
         List<Byte> longer = new ArrayList<>();
         for (int index = 0; index < bytes.length; index++) {
             if (index == lengthAt + 1 + factLength) {
@@ -107,8 +109,8 @@ class PacketCodecTest {
         assertThat(codec.decode(toArray(longer))).isEqualTo(packet);
     }
 
-    private static int indexOfFact(byte[] bytes, Fact fact) {
-        byte[] host = fact.node().host().getBytes(StandardCharsets.UTF_8);
+    private static int indexOfFact(byte[] bytes, MemberState memberState) {
+        byte[] host = memberState.node().host().getBytes(StandardCharsets.UTF_8);
         for (int index = bytes.length - host.length; index >= 0; index--) {
             if (Arrays.equals(bytes, index, index + host.length, host, 0, host.length)) {
                 return index - 2;
@@ -126,7 +128,7 @@ class PacketCodecTest {
     }
 
     @Test
-    void frames_cut_short_anywhere_are_refused() {
+    void rejects_frames_truncated_at_any_position() {
         for (Packet packet : samples(2)) {
             byte[] bytes = codec.encode(packet);
             for (int length = 0; length < bytes.length; length++) {
@@ -139,7 +141,7 @@ class PacketCodecTest {
     }
 
     @Test
-    void frames_with_a_flipped_bit_are_refused_or_are_packets_that_come_back() {
+    void frames_with_a_flipped_bit_are_rejected_or_round_trip() {
         int refused = 0;
         for (long seed = 0; seed < 1; seed++) {
             for (Packet packet : samples(seed)) {
@@ -159,8 +161,8 @@ class PacketCodecTest {
     }
 
     @Test
-    void random_bytes_behind_a_valid_start_are_refused_or_are_a_packet_that_comes_back() {
-        byte[] start = codec.encode(new Packet(NodeUnderTest.node(2), 0, new Message.Gossip(), List.of()));
+    void random_bytes_after_a_valid_header_are_rejected_or_round_trip() {
+        byte[] start = codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), List.of()));
         int packets = 0;
         for (long seed = 0; seed < 10_000; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
@@ -180,7 +182,7 @@ class PacketCodecTest {
     }
 
     @Test
-    void mutated_packets_are_refused_or_are_packets_that_come_back() {
+    void mutated_packets_are_rejected_or_round_trip() {
         List<byte[]> frames = new ArrayList<>();
         for (long seed = 0; seed < 5; seed++) {
             samples(seed).forEach(packet -> frames.add(codec.encode(packet)));
@@ -210,7 +212,7 @@ class PacketCodecTest {
 
     /** What a count or a length claims is checked before memory is taken for it. */
     @Test
-    void no_input_of_a_packets_size_makes_the_decoder_take_more_than_64_kibibytes() {
+    void no_packet_sized_input_makes_the_decoder_allocate_more_than_64_kib() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long most = 0;
         for (int round = 0; round < 2; round++) {
@@ -225,7 +227,7 @@ class PacketCodecTest {
             }
         }
 
-        assertThat(most).isPositive().isLessThanOrEqualTo(MOST_ALLOCATED_BYTES);
+        assertThat(most).isPositive().isLessThanOrEqualTo(MAX_ALLOCATED_BYTES);
     }
 
     /** Inputs that claim as much as they can: counts and lengths at every bound, and packets full of small facts. */
@@ -233,22 +235,26 @@ class PacketCodecTest {
         List<byte[]> inputs = new ArrayList<>();
         for (long claim : new long[] {64, 65, 256, 1_024, 65_535, Integer.MAX_VALUE, Long.MAX_VALUE, -1}) {
             for (int kind = 0; kind < 12; kind++) {
-                inputs.add(padded(header("a").varint(claim)));
-                inputs.add(padded(header("a").varint(0).varint(kind).varint(claim)));
-                inputs.add(padded(header("a").varint(1).varint(claim)));
+                inputs.add(padded(header("a").writeVarint(claim)));
+                inputs.add(padded(header("a").writeVarint(0).writeVarint(kind).writeVarint(claim)));
+                inputs.add(padded(header("a").writeVarint(1).writeVarint(claim)));
             }
-            FrameWriter host = new FrameWriter(1).fixed64(label()).varint(claim);
+            FrameWriter host = new FrameWriter(1).writeFixed64(label()).writeVarint(claim);
             inputs.add(padded(host));
         }
-        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new Message.Gossip(), smallFacts(64, 0))));
-        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new Message.Gossip(), smallFacts(24, 4))));
-        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new Message.Gossip(), smallFacts(46, 1))));
-        inputs.add(codec.encode(new Packet(
-                NodeUnderTest.node(2), 0, new Message.Facts(smallFacts(26, 1), everyBucket()), smallFacts(3, 4))));
+        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), smallFacts(64, 0))));
+        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), smallFacts(24, 4))));
+        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), smallFacts(46, 1))));
         inputs.add(codec.encode(new Packet(
                 NodeUnderTest.node(2),
                 0,
-                new Message.Summary(everyBucket().stream().map(bucket -> -1).toList()),
+                new SwimMessage.BucketStates(smallFacts(26, 1), everyBucket()),
+                smallFacts(3, 4))));
+        inputs.add(codec.encode(new Packet(
+                NodeUnderTest.node(2),
+                0,
+                new SwimMessage.BucketChecksums(
+                        everyBucket().stream().map(bucket -> -1).toList()),
                 List.of())));
         for (long seed = 0; seed < 300; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
@@ -260,10 +266,10 @@ class PacketCodecTest {
         return inputs;
     }
 
-    private static List<Fact> smallFacts(int count, int suspecting) {
-        List<Fact> facts = new ArrayList<>();
+    private static List<MemberState> smallFacts(int count, int suspecting) {
+        List<MemberState> facts = new ArrayList<>();
         for (int index = 0; index < count; index++) {
-            Fact alive = Fact.alive(new NodeId("a", 1, 1 + index), 0);
+            MemberState alive = MemberState.alive(new NodeId("a", 1, 1 + index), 0);
             long[] uids = new SplittableRandom(index).longs(suspecting).toArray();
             facts.add(suspecting == 0 ? alive : alive.suspectedBy(SuspectingNodes.of(uids)));
         }
@@ -272,15 +278,15 @@ class PacketCodecTest {
 
     private FrameWriter header(String host) {
         return new FrameWriter(1)
-                .fixed64(label())
-                .string(host)
-                .varint(1)
-                .fixed64(1)
-                .varint(0);
+                .writeFixed64(label())
+                .writeString(host)
+                .writeVarint(1)
+                .writeFixed64(1)
+                .writeVarint(0);
     }
 
     private long label() {
-        byte[] bytes = codec.encode(new Packet(NodeUnderTest.node(2), 0, new Message.Gossip(), List.of()));
+        byte[] bytes = codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), List.of()));
         return ByteBuffer.wrap(bytes, 1, 8).getLong();
     }
 
@@ -289,59 +295,60 @@ class PacketCodecTest {
     }
 
     @Test
-    void a_frame_beyond_the_bound_is_refused_unread() {
-        assertThatThrownBy(() -> codec.decode(new byte[PacketCodec.MOST_FRAME_BYTES + 1]))
+    void rejects_an_oversized_frame_without_parsing_it() {
+        assertThatThrownBy(() -> codec.decode(new byte[PacketCodec.MAX_FRAME_BYTES + 1]))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("at most");
     }
 
     @Test
-    void frames_of_another_cluster_are_refused_and_told_apart_unread() {
+    void recognizes_and_rejects_frames_from_another_cluster() {
         byte[] theirs = new PacketCodec("other").encode(samples(1).get(0));
 
-        assertThat(codec.isOurs(theirs)).isFalse();
-        assertThat(codec.isOurs(codec.encode(samples(1).get(0)))).isTrue();
-        assertThat(codec.isOurs(new byte[8])).isFalse();
-        assertThat(codec.isOurs(new byte[0])).isFalse();
+        assertThat(codec.isFromSameCluster(theirs)).isFalse();
+        assertThat(codec.isFromSameCluster(codec.encode(samples(1).get(0)))).isTrue();
+        assertThat(codec.isFromSameCluster(new byte[8])).isFalse();
+        assertThat(codec.isFromSameCluster(new byte[0])).isFalse();
         assertThatThrownBy(() -> codec.decode(theirs))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("another cluster");
     }
 
     @Test
-    void a_sender_or_a_subject_that_is_no_run_is_refused() {
+    void rejects_a_sender_or_member_state_without_a_uid() {
         byte[] noSender = new FrameWriter(1)
-                .fixed64(label())
-                .string("a")
-                .varint(1)
-                .fixed64(0)
-                .varint(0)
-                .varint(0)
-                .varint(7)
+                .writeFixed64(label())
+                .writeString("a")
+                .writeVarint(1)
+                .writeFixed64(0)
+                .writeVarint(0)
+                .writeVarint(0)
+                .writeVarint(7)
                 .toBytes();
-        Fact noRun = Fact.alive(new NodeId("a", 1, 0), 0);
-        byte[] noSubject = codec.encode(new Packet(NodeUnderTest.node(2), 0, new Message.Gossip(), List.of(noRun)));
+        MemberState noRun = MemberState.alive(new NodeId("a", 1, 0), 0);
+        byte[] noSubject = codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), List.of(noRun)));
 
         assertThatThrownBy(() -> codec.decode(noSender))
                 .isInstanceOf(MalformedFrameException.class)
-                .hasMessageContaining("sender must be a run");
+                .hasMessageContaining("sender must have a nonzero uid");
         assertThatThrownBy(() -> codec.decode(noSubject))
                 .isInstanceOf(MalformedFrameException.class)
-                .hasMessageContaining("about a run");
+                .hasMessageContaining("member state must have a nonzero uid");
     }
 
     @Test
-    void an_unknown_kind_and_an_unknown_version_are_refused() {
-        assertThatThrownBy(() -> codec.decode(header("a").varint(0).varint(10).toBytes()))
+    void rejects_an_unknown_message_type_and_an_unknown_version() {
+        assertThatThrownBy(() ->
+                        codec.decode(header("a").writeVarint(0).writeVarint(10).toBytes()))
                 .isInstanceOf(MalformedFrameException.class)
-                .hasMessageContaining("kind");
+                .hasMessageContaining("unknown message type");
         assertThatThrownBy(() -> codec.decode(new byte[] {2}))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("version");
     }
 
     @Test
-    void the_corpus_of_the_fuzz_test_has_a_packet_of_every_kind_and_frames_that_are_refused() throws IOException {
+    void the_fuzz_corpus_contains_every_message_type_and_invalid_frames() throws IOException {
         PacketCodec fuzzed = new PacketCodec("fuzz");
         TreeSet<String> kinds = new TreeSet<>();
         int refused = 0;
@@ -353,7 +360,7 @@ class PacketCodecTest {
             }
         }
 
-        assertThat(kinds).hasSize(Message.class.getPermittedSubclasses().length);
+        assertThat(kinds).hasSize(SwimMessage.class.getPermittedSubclasses().length);
         assertThat(refused).isGreaterThanOrEqualTo(20);
     }
 
@@ -370,12 +377,12 @@ class PacketCodecTest {
 
     /** About 35 bytes for an update; a name and a birth in milliseconds make ours a little longer. */
     @Test
-    void a_typical_fact_takes_about_forty_bytes() {
-        Fact fact = Fact.alive(new NodeId("10.0.0.17", 25_520, -3), 1_790_000_000_000L)
+    void a_typical_member_state_takes_about_forty_bytes() {
+        MemberState memberState = MemberState.alive(new NodeId("10.0.0.17", 25_520, -3), 1_790_000_000_000L)
                 .aliveAt(4)
                 .suspectedBy(SuspectingNodes.of(5));
 
-        assertThat(CodecSamples.encodedBytes(fact)).isLessThanOrEqualTo(44);
+        assertThat(CodecSamples.encodedBytes(memberState)).isLessThanOrEqualTo(44);
     }
 
     private static List<Integer> everyBucket() {

@@ -91,12 +91,12 @@ public final class PlainNodes implements AutoCloseable {
     /** Whom Pekko Cluster reports as unreachable. */
     public static List<NodeId> unreachable(ActorSystem system) {
         return Cluster.get(system).state().getUnreachable().stream()
-                .map(member -> MembershipView.nodeOf(member.uniqueAddress()))
+                .map(member -> MembershipView.toNodeId(member.uniqueAddress()))
                 .toList();
     }
 
     public static NodeId nodeOf(ActorSystem system) {
-        return MembershipView.nodeOf(Cluster.get(system).selfUniqueAddress());
+        return MembershipView.toNodeId(Cluster.get(system).selfUniqueAddress());
     }
 
     /** Ends a node as a crash does: the others hear nothing more. */

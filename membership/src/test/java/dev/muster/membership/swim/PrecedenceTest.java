@@ -30,7 +30,7 @@ class PrecedenceTest {
 
     @ParameterizedTest(name = "{0} <- {1} => {2} [{4}]")
     @CsvFileSource(resources = "precedence.csv", numLinesToSkip = 1)
-    void a_fact_is_taken_for_what_it_is_worth(
+    void updates_about_other_nodes_follow_the_precedence_table(
             String held, String heard, String believed, String effects, String source) {
         NodeUnderTest node = new NodeUnderTest().among(3, 4, 5, 6);
         node.answering.add(2);
@@ -40,7 +40,7 @@ class PrecedenceTest {
         }
         node.run(QUIET);
 
-        List<Output> outputs = new ArrayList<>(node.hear(3, FactText.parse(node(2), 1_002, heard)));
+        List<SwimOutput> outputs = new ArrayList<>(node.hear(3, FactText.parse(node(2), 1_002, heard)));
         outputs.addAll(node.run(GOSSIP));
 
         assertThat(FactText.of(node.swim.find(node(2)))).as(source).isEqualTo(believed);
@@ -56,22 +56,22 @@ class PrecedenceTest {
         assertThat(FactText.of(node.swim.find(node(2)))).isEqualTo(held);
     }
 
-    private static String effects(NodeId about, boolean isUnknown, List<Output> outputs) {
+    private static String effects(NodeId about, boolean isUnknown, List<SwimOutput> outputs) {
         StringJoiner effects = new StringJoiner(" ").setEmptyValue("nothing");
-        if (outputs.stream().anyMatch(Output.Changed.class::isInstance)) {
+        if (outputs.stream().anyMatch(SwimOutput.MemberChanged.class::isInstance)) {
             effects.add("changed");
         }
-        if (sends(Message.Gossip.class, outputs).stream()
+        if (sends(SwimMessage.Gossip.class, outputs).stream()
                 .filter(send -> !send.to().equals(about))
                 .flatMap(send -> send.packet().gossip().stream())
-                .anyMatch(fact -> fact.node().equals(about))) {
+                .anyMatch(memberState -> memberState.node().equals(about))) {
             effects.add("spread");
         }
-        if (outputs.stream().anyMatch(Output.Expelled.class::isInstance)) {
+        if (outputs.stream().anyMatch(SwimOutput.Expelled.class::isInstance)) {
             effects.add("expelled");
         }
         if (isUnknown
-                && sends(Message.Ping.class, outputs).stream()
+                && sends(SwimMessage.Ping.class, outputs).stream()
                         .anyMatch(send -> send.to().equals(about))) {
             effects.add("asked");
         }
@@ -80,13 +80,13 @@ class PrecedenceTest {
 
     @ParameterizedTest(name = "self at 5 <- {0} => {1} [{3}]")
     @CsvFileSource(resources = "precedence-self.csv", numLinesToSkip = 1)
-    void what_is_said_of_this_node_is_refuted_or_final(String heard, String believed, String effects, String source) {
+    void updates_about_this_node_are_refuted_or_expel_it(String heard, String believed, String effects, String source) {
         NodeUnderTest node = new NodeUnderTest().among(3, 4, 5, 6);
         node.hear(3, suspect(NodeUnderTest.OWN, 4, 4));
         node.run(QUIET);
         assertThat(node.swim.incarnation()).isEqualTo(5);
 
-        List<Output> outputs = new ArrayList<>(node.hear(3, FactText.parse(SELF, 1_001, heard)));
+        List<SwimOutput> outputs = new ArrayList<>(node.hear(3, FactText.parse(SELF, 1_001, heard)));
         outputs.addAll(node.run(GOSSIP));
 
         assertThat(FactText.of(node.swim.find(SELF))).as(source).isEqualTo(believed);
@@ -95,14 +95,14 @@ class PrecedenceTest {
 
     /** The merge is commutative and associative. */
     @Test
-    void the_order_in_which_facts_arrive_plays_no_part() {
+    void the_order_of_updates_does_not_affect_the_result() {
         for (long seed = 0; seed < 200; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
-            List<Fact> facts = new ArrayList<>();
+            List<MemberState> facts = new ArrayList<>();
             for (int index = 0; index < 4; index++) {
-                facts.add(FactTest.any(random));
+                facts.add(MemberStateTest.any(random));
             }
-            List<Fact> outcomes = new ArrayList<>();
+            List<MemberState> outcomes = new ArrayList<>();
 
             permute(facts, 0, order -> outcomes.add(outcome(order)));
 
@@ -113,14 +113,14 @@ class PrecedenceTest {
     }
 
     /** Of one that is gone only the end counts: what else was known of it when it ended is what it ended with. */
-    private static Fact outcome(List<Fact> order) {
+    private static MemberState outcome(List<MemberState> order) {
         NodeUnderTest node = new NodeUnderTest().knowing(2, 3);
-        order.forEach(fact -> node.hear(3, fact));
-        Fact outcome = node.belief(2);
-        return outcome.status().isFinal() ? alive(2).ended(outcome.status()) : outcome;
+        order.forEach(memberState -> node.hear(3, memberState));
+        MemberState outcome = node.belief(2);
+        return outcome.status().isFinal() ? alive(2).withFinalStatus(outcome.status()) : outcome;
     }
 
-    private static void permute(List<Fact> facts, int from, Consumer<List<Fact>> action) {
+    private static void permute(List<MemberState> facts, int from, Consumer<List<MemberState>> action) {
         if (from == facts.size()) {
             action.accept(List.copyOf(facts));
             return;
@@ -133,14 +133,14 @@ class PrecedenceTest {
     }
 
     @Test
-    void no_known_incarnation_ever_falls() {
+    void a_known_incarnation_never_decreases() {
         for (long seed = 0; seed < 200; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
             NodeUnderTest node = new NodeUnderTest().knowing(2, 3);
             long known = 0;
             long own = 0;
             for (int step = 0; step < 50; step++) {
-                Fact said = FactTest.any(random);
+                MemberState said = MemberStateTest.any(random);
                 node.hear(3, random.nextBoolean() ? said : about(SELF, said));
 
                 assertThat(node.belief(2).incarnation())
@@ -155,14 +155,14 @@ class PrecedenceTest {
         }
     }
 
-    private static Fact about(NodeId node, Fact fact) {
-        return new Fact(
+    private static MemberState about(NodeId node, MemberState memberState) {
+        return new MemberState(
                 node,
-                fact.birthMillis(),
-                fact.incarnation(),
-                fact.status(),
-                fact.isLeaving(),
-                fact.suspecting(),
-                fact.metadata());
+                memberState.startTimeMillis(),
+                memberState.incarnation(),
+                memberState.status(),
+                memberState.isLeaving(),
+                memberState.suspectingNodes(),
+                memberState.metadata());
     }
 }

@@ -13,8 +13,8 @@ import static dev.muster.membership.swim.NodeUnderTest.suspect;
 import static dev.muster.membership.swim.NodeUnderTest.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.swim.Message.Belief;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -29,7 +29,7 @@ class SuspicionTest {
 
     private final NodeUnderTest node = new NodeUnderTest();
 
-    private static NodeUnderTest without(Rule... rules) {
+    private static NodeUnderTest without(SwimRule... rules) {
         return new NodeUnderTest(SwimSettings.lan(), EnumSet.complementOf(EnumSet.copyOf(List.of(rules))), 1, 0);
     }
 
@@ -48,7 +48,7 @@ class SuspicionTest {
     /** For min 4 s, max 24 s, K = 3; the first suspecting node does not count. */
     @ParameterizedTest(name = "{0} suspecting nodes: {1} s")
     @CsvSource({"1, 24", "2, 14", "3, 8.2", "4, 4", "5, 4"})
-    void each_suspecting_node_beside_the_first_shortens_the_suspicion(int suspecting, double seconds) {
+    void each_confirmation_shortens_the_suspicion_timeout(int suspecting, double seconds) {
         node.among(3, 4, 5, 6, 7);
         node.answering.add(2);
         node.hear(3, alive(2));
@@ -57,13 +57,13 @@ class SuspicionTest {
         }
 
         assertThat(secondsToUnreachable(node)).isEqualTo(seconds);
-        assertThat(node.swim.count(Counter.CONVICTIONS)).isEqualTo(1);
+        assertThat(node.swim.count(SwimCounter.CONVICTIONS)).isEqualTo(1);
     }
 
     /** k = 0 if n - 2 < k, and the time is the least at once. */
     @ParameterizedTest(name = "{0} nodes: {1} s")
     @CsvSource({"3, 4", "4, 4", "5, 24"})
-    void with_too_few_others_to_confirm_the_suspicion_is_short(int nodes, double seconds) {
+    void uses_the_minimum_timeout_if_too_few_members_can_confirm(int nodes, double seconds) {
         for (int number = 3; number <= nodes; number++) {
             node.among(number);
         }
@@ -77,7 +77,7 @@ class SuspicionTest {
 
     /** Every node that receives SUSPECT starts its own timer when it first hears. */
     @Test
-    void a_confirmation_shortens_what_has_begun_and_does_not_begin_it_anew() {
+    void a_confirmation_shortens_the_timer_without_restarting_it() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
@@ -90,7 +90,7 @@ class SuspicionTest {
     }
 
     @Test
-    void a_higher_incarnation_that_is_suspected_has_all_its_time_again() {
+    void a_suspicion_at_a_higher_incarnation_restarts_the_timer() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
@@ -103,33 +103,33 @@ class SuspicionTest {
     }
 
     @Test
-    void who_refutes_in_time_is_never_unreachable() {
+    void a_suspect_that_refutes_in_time_never_becomes_unreachable() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
         node.hear(3, suspect(2, 0, 3));
         node.run(PERIOD.multipliedBy(23));
 
-        node.receive(node(2), 1, new Message.Gossip());
+        node.receive(node(2), 1, new SwimMessage.Gossip());
         node.run(PERIOD.multipliedBy(60));
 
         assertThat(node.belief(2)).isEqualTo(alive(2, 1));
-        assertThat(node.swim.count(Counter.CONVICTIONS)).isZero();
+        assertThat(node.swim.count(SwimCounter.CONVICTIONS)).isZero();
     }
 
     @Test
-    void the_end_of_a_suspicion_is_made_known_and_spread_with_its_suspecting_nodes() {
+    void a_suspicion_timeout_is_published_and_gossiped_with_its_suspecting_nodes() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
         node.hear(3, suspect(2, 0, 3, 4, 5, 6));
 
-        List<Output> outputs = node.run(Duration.ofMillis(4_400));
+        List<SwimOutput> outputs = node.run(Duration.ofMillis(4_400));
 
         assertThat(changes(outputs))
-                .containsExactly(
-                        new Output.Changed(Optional.of(suspect(2, 0, 3, 4, 5, 6)), unreachable(2, 0, 3, 4, 5, 6)));
-        assertThat(sends(Message.Gossip.class, outputs))
+                .containsExactly(new SwimOutput.MemberChanged(
+                        Optional.of(suspect(2, 0, 3, 4, 5, 6)), unreachable(2, 0, 3, 4, 5, 6)));
+        assertThat(sends(SwimMessage.Gossip.class, outputs))
                 .flatExtracting(send -> send.packet().gossip())
                 .contains(unreachable(2, 0, 3, 4, 5, 6));
     }
@@ -137,7 +137,7 @@ class SuspicionTest {
     /** A refutation takes max(own, accused) + 1, and the answer goes to the suspecting node at the latest with the next packet. */
     @ParameterizedTest(name = "own {0}, accused {1} => {2}")
     @CsvSource({"0, 0, 1", "3, 3, 4", "3, 9, 10", "3, 2, 3"})
-    void a_refutation_exceeds_what_was_accused(long own, long accused, long refuted) {
+    void a_refutation_exceeds_the_suspected_incarnation(long own, long accused, long refuted) {
         node.among(2, 3);
         if (own > 0) {
             node.hear(2, suspect(OWN, own - 1, 2));
@@ -150,22 +150,22 @@ class SuspicionTest {
     }
 
     @Test
-    void a_refutation_is_spread_and_stands_in_the_header_of_every_packet() {
+    void a_refutation_is_gossiped_and_appears_in_every_packet_header() {
         node.among(2, 3);
         node.run(PERIOD.multipliedBy(2));
 
         node.hear(3, suspect(OWN, 0, 3));
-        List<Output> outputs = node.run(Duration.ofMillis(400));
+        List<SwimOutput> outputs = node.run(Duration.ofMillis(400));
 
         assertThat(sends(outputs)).isNotEmpty().allMatch(send -> send.packet().incarnation() == 1);
-        assertThat(sends(Message.Gossip.class, outputs))
+        assertThat(sends(SwimMessage.Gossip.class, outputs))
                 .flatExtracting(send -> send.packet().gossip())
                 .contains(alive(OWN, 1));
     }
 
     @Test
-    void a_plain_node_that_does_not_refute_keeps_its_incarnation() {
-        NodeUnderTest plain = without(Rule.REFUTATION).among(2, 3);
+    void without_the_refutation_rule_a_node_keeps_its_incarnation() {
+        NodeUnderTest plain = without(SwimRule.REFUTATION).among(2, 3);
 
         plain.hear(3, suspect(OWN, 0, 3));
 
@@ -174,95 +174,98 @@ class SuspicionTest {
 
     /** Others can raise it by at most 2^20 in one step. */
     @Test
-    void nobody_raises_the_incarnation_of_another_beyond_the_bound_in_one_step() {
+    void rejects_an_update_that_raises_an_incarnation_too_far_in_one_step() {
         node.among(2, 3);
 
-        node.hear(3, alive(2, Swim.MOST_JUMP + 1));
-        node.receive(node(2), Swim.MOST_JUMP + 1, new Message.Gossip());
+        node.hear(3, alive(2, Swim.MAX_INCARNATION_JUMP + 1));
+        node.receive(node(2), Swim.MAX_INCARNATION_JUMP + 1, new SwimMessage.Gossip());
         assertThat(node.belief(2)).isEqualTo(alive(2));
-        assertThat(node.swim.count(Counter.IMPLAUSIBLE_FACTS)).isEqualTo(2);
+        assertThat(node.swim.count(SwimCounter.IMPLAUSIBLE_FACTS)).isEqualTo(2);
 
-        node.hear(3, alive(2, Swim.MOST_JUMP));
-        assertThat(node.belief(2)).isEqualTo(alive(2, Swim.MOST_JUMP));
+        node.hear(3, alive(2, Swim.MAX_INCARNATION_JUMP));
+        assertThat(node.belief(2)).isEqualTo(alive(2, Swim.MAX_INCARNATION_JUMP));
     }
 
     @Test
-    void a_node_outbids_whatever_the_others_may_have_believed_of_it() {
+    void a_node_overrides_any_incarnation_that_others_report_for_it() {
         node.among(2, 3);
 
-        node.hear(3, suspect(OWN, 5 * Swim.MOST_JUMP, 3));
-        assertThat(node.swim.incarnation()).isEqualTo(5 * Swim.MOST_JUMP + 1);
+        node.hear(3, suspect(OWN, 5 * Swim.MAX_INCARNATION_JUMP, 3));
+        assertThat(node.swim.incarnation()).isEqualTo(5 * Swim.MAX_INCARNATION_JUMP + 1);
 
-        node.hear(3, alive(OWN, 9 * Swim.MOST_JUMP));
-        assertThat(node.swim.incarnation()).isEqualTo(9 * Swim.MOST_JUMP + 1);
+        node.hear(3, alive(OWN, 9 * Swim.MAX_INCARNATION_JUMP));
+        assertThat(node.swim.incarnation()).isEqualTo(9 * Swim.MAX_INCARNATION_JUMP + 1);
     }
 
     @Test
-    void a_node_that_was_driven_to_the_last_incarnation_starts_anew_as_another_run() {
+    void a_node_driven_to_the_maximum_incarnation_is_expelled() {
         node.among(2, 3);
 
-        List<Output> outputs = node.hear(3, suspect(OWN, Swim.MOST_INCARNATION, 3));
+        List<SwimOutput> outputs = node.hear(3, suspect(OWN, Swim.MAX_INCARNATION, 3));
 
-        assertThat(outputs).anyMatch(Output.Expelled.class::isInstance);
+        assertThat(outputs).anyMatch(SwimOutput.Expelled.class::isInstance);
     }
 
     /** At most one echo for each peer and period. */
     @Test
-    void a_suspect_that_speaks_as_if_it_were_not_accused_is_told_once_a_period() {
+    void a_suspect_that_has_not_refuted_is_sent_its_state_once_per_period() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
         node.hear(3, suspect(2, 4, 3));
 
-        List<Output> first = List.copyOf(node.receive(node(2), 4, new Message.Gossip()));
-        List<Output> second = List.copyOf(node.receive(node(2), 4, new Message.Gossip()));
+        List<SwimOutput> first = List.copyOf(node.receive(node(2), 4, new SwimMessage.Gossip()));
+        List<SwimOutput> second = List.copyOf(node.receive(node(2), 4, new SwimMessage.Gossip()));
         node.run(PERIOD);
-        List<Output> third = List.copyOf(node.receive(node(2), 4, new Message.Gossip()));
+        List<SwimOutput> third = List.copyOf(node.receive(node(2), 4, new SwimMessage.Gossip()));
 
         assertThat(first)
-                .containsExactly(
-                        new Output.Send(node(2), new Packet(SELF, 0, new Message.Gossip(), List.of(suspect(2, 4, 3)))));
+                .containsExactly(new SwimOutput.Send(
+                        node(2), new Packet(SELF, 0, new SwimMessage.Gossip(), List.of(suspect(2, 4, 3)))));
         assertThat(second).isEmpty();
         assertThat(third).isEqualTo(first);
-        assertThat(node.swim.count(Counter.ECHOES)).isGreaterThanOrEqualTo(2);
+        assertThat(node.swim.count(SwimCounter.ECHOES)).isGreaterThanOrEqualTo(2);
     }
 
     @Test
-    void a_suspect_that_pings_is_told_in_the_ack() {
+    void the_ack_to_a_suspect_carries_the_suspicion() {
         node.among(2, 3);
         node.hear(3, suspect(2, 4, 3));
 
-        List<Output> outputs = node.receive(node(2), 4, new Message.Ping(9, SELF));
+        List<SwimOutput> outputs = node.receive(node(2), 4, new SwimMessage.Ping(9, SELF));
 
         assertThat(outputs).singleElement().satisfies(output -> {
-            Output.Send send = (Output.Send) output;
+            SwimOutput.Send send = (SwimOutput.Send) output;
             assertThat(send.packet().gossip()).contains(suspect(2, 4, 3)).doesNotHaveDuplicates();
-            assertThat(message(Message.Ack.class, send).belief()).contains(new Belief(Status.SUSPECT, 4));
+            assertThat(message(SwimMessage.Ack.class, send).recipientStatus())
+                    .contains(new RecipientStatus(Status.SUSPECT, 4));
         });
     }
 
     @Test
     void without_the_rule_there_is_no_echo() {
-        NodeUnderTest plain = without(Rule.ECHO).among(2, 3);
+        NodeUnderTest plain = without(SwimRule.ECHO).among(2, 3);
         plain.hear(3, suspect(2, 4, 3));
 
-        assertThat(plain.receive(node(2), 4, new Message.Gossip())).isEmpty();
+        assertThat(plain.receive(node(2), 4, new SwimMessage.Gossip())).isEmpty();
     }
 
     /** The ack carries the acker's state of the prober. */
     @Test
-    void an_ack_tells_this_node_that_it_is_accused() {
+    void a_node_refutes_a_suspicion_reported_in_an_ack() {
         node.among(2, 3);
 
         node.receive(
-                2, new Message.Ack(5, node(2), Optional.of(new Belief(Status.UNREACHABLE, 7)), node.swim.digest()));
+                2,
+                new SwimMessage.Ack(
+                        5, node(2), Optional.of(new RecipientStatus(Status.UNREACHABLE, 7)), node.swim.digest()));
 
         assertThat(node.swim.incarnation()).isEqualTo(8);
     }
 
     /** Suspicions age only while others are heard, with gaps of at most two periods. */
     @Test
-    void a_suspicion_does_not_age_while_nobody_is_heard() {
+    void the_suspicion_timer_pauses_while_no_packets_arrive() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
@@ -281,7 +284,7 @@ class SuspicionTest {
     }
 
     @Test
-    void a_suspicion_does_not_age_while_this_node_stands_still() {
+    void the_suspicion_timer_pauses_while_this_node_is_stalled() {
         node.among(3, 4, 5, 6);
         node.answering.add(2);
         node.hear(3, alive(2));
@@ -291,13 +294,13 @@ class SuspicionTest {
         node.after(Duration.ofSeconds(30));
 
         assertThat(node.belief(2).status()).isEqualTo(Status.SUSPECT);
-        assertThat(node.swim.count(Counter.STALLS)).isEqualTo(1);
+        assertThat(node.swim.count(SwimCounter.STALLS)).isEqualTo(1);
         assertThat(secondsToUnreachable(node)).isBetween(2.0, 3.0);
     }
 
     @Test
-    void without_the_live_clock_a_suspicion_ages_whatever_happens() {
-        NodeUnderTest plain = without(Rule.LIVE_CLOCK).among(3, 4, 5, 6);
+    void without_the_live_clock_the_suspicion_timer_never_pauses() {
+        NodeUnderTest plain = without(SwimRule.LIVE_CLOCK).among(3, 4, 5, 6);
         plain.hear(3, alive(2));
         plain.hear(3, suspect(2, 0, 3, 4, 5, 6));
 
@@ -308,105 +311,107 @@ class SuspicionTest {
 
     /** A probe is void when nothing at all was received since the ping, though at least 3 packets were expected. */
     @Test
-    void a_probe_during_which_nobody_at_all_was_heard_accuses_nobody() {
+    void a_probe_during_which_no_packet_arrived_is_void() {
         node.knowing(2, 3, 4, 5);
 
         node.run(PERIOD.multipliedBy(30));
 
-        assertThat(node.swim.facts()).extracting(Fact::status).containsOnly(Status.ALIVE);
-        assertThat(node.swim.count(Counter.PROBES_VOID)).isPositive();
-        assertThat(node.swim.count(Counter.PROBES_FAILED)).isZero();
+        assertThat(node.swim.memberStates()).extracting(MemberState::status).containsOnly(Status.ALIVE);
+        assertThat(node.swim.count(SwimCounter.PROBES_VOID)).isPositive();
+        assertThat(node.swim.count(SwimCounter.PROBES_FAILED)).isZero();
     }
 
     @Test
-    void when_fewer_than_three_packets_were_expected_silence_is_the_targets() {
+    void a_probe_is_not_void_if_fewer_than_three_responses_were_expected() {
         node.knowing(2, 3);
 
         node.nextProbe();
         node.run(PERIOD);
 
-        assertThat(node.swim.count(Counter.PROBES_VOID)).isZero();
-        assertThat(node.swim.count(Counter.PROBES_FAILED)).isEqualTo(1);
+        assertThat(node.swim.count(SwimCounter.PROBES_VOID)).isZero();
+        assertThat(node.swim.count(SwimCounter.PROBES_FAILED)).isEqualTo(1);
     }
 
     /** A probe is void after a pause of this node. */
     @Test
-    void a_probe_during_which_this_node_stood_still_accuses_nobody() {
+    void a_probe_during_which_this_node_stalled_is_void() {
         node.knowing(2, 3);
-        Output.Send ping = node.nextProbe();
+        SwimOutput.Send ping = node.nextProbe();
 
         node.hear(ping.to().equals(node(2)) ? 3 : 2);
         node.after(Duration.ofSeconds(3));
 
-        assertThat(node.swim.count(Counter.PROBES_VOID)).isEqualTo(1);
-        assertThat(node.swim.facts()).extracting(Fact::status).containsOnly(Status.ALIVE);
+        assertThat(node.swim.count(SwimCounter.PROBES_VOID)).isEqualTo(1);
+        assertThat(node.swim.memberStates()).extracting(MemberState::status).containsOnly(Status.ALIVE);
     }
 
     @Test
-    void without_void_probes_silence_accuses() {
-        NodeUnderTest plain = without(Rule.VOID_PROBES).knowing(2, 3, 4, 5);
+    void without_void_probes_total_silence_causes_a_suspicion() {
+        NodeUnderTest plain = without(SwimRule.VOID_PROBES).knowing(2, 3, 4, 5);
 
         plain.nextProbe();
         plain.run(PERIOD);
 
-        assertThat(plain.swim.count(Counter.PROBES_FAILED)).isEqualTo(1);
+        assertThat(plain.swim.count(SwimCounter.PROBES_FAILED)).isEqualTo(1);
     }
 
     /** K + 1 living peers would be enough; here twice K are asked. */
     @Test
-    void who_accuses_asks_witnesses_that_have_not_accused_yet() {
+    void a_failed_probe_asks_witnesses_that_do_not_suspect_the_target_yet() {
         node.among(3, 4, 5, 6, 7, 8, 9, 10);
         node.hear(3, alive(2));
         node.hear(3, suspect(2, 0, 3));
         node.run(PERIOD.multipliedBy(18));
 
-        assertThat(node.belief(2).suspecting().contains(OWN)).isTrue();
-        List<Output.Send> asked = sends(Message.Witness.class, node.outputs);
+        assertThat(node.belief(2).suspectingNodes().contains(OWN)).isTrue();
+        List<SwimOutput.Send> asked = sends(SwimMessage.WitnessRequest.class, node.outputs);
         assertThat(asked).hasSize(6).allSatisfy(send -> {
-            assertThat(send.packet().message()).isEqualTo(new Message.Witness(node(2), 0));
+            assertThat(send.packet().message()).isEqualTo(new SwimMessage.WitnessRequest(node(2), 0));
             assertThat(send.packet().gossip().get(0)).isEqualTo(suspect(2, 0, 1, 3));
             assertThat(send.packet().gossip()).doesNotHaveDuplicates();
         });
-        assertThat(addressees(Message.Witness.class, node.outputs))
+        assertThat(addressees(SwimMessage.WitnessRequest.class, node.outputs))
                 .doesNotHaveDuplicates()
                 .doesNotContain(node(2), node(3), SELF);
     }
 
     @Test
-    void a_witness_probes_at_once_and_confirms_what_it_does_not_hear() {
+    void a_witness_probes_immediately_and_confirms_if_there_is_no_ack() {
         node.among(3, 4, 5, 6);
         node.hear(3, alive(2));
-        List<Output> asked = List.copyOf(node.receive(3, new Message.Witness(node(2), 0), suspect(2, 0, 3)));
+        List<SwimOutput> asked =
+                List.copyOf(node.receive(3, new SwimMessage.WitnessRequest(node(2), 0), suspect(2, 0, 3)));
 
-        assertThat(sends(Message.Ping.class, asked)).singleElement().satisfies(ping -> {
+        assertThat(sends(SwimMessage.Ping.class, asked)).singleElement().satisfies(ping -> {
             assertThat(ping.to()).isEqualTo(node(2));
             assertThat(ping.packet().gossip().get(0)).isEqualTo(suspect(2, 0, 3));
         });
         node.hear(4);
         node.run(PERIOD);
         assertThat(node.belief(2)).isEqualTo(suspect(2, 0, 1, 3));
-        assertThat(sends(Message.Witness.class, node.outputs))
+        assertThat(sends(SwimMessage.WitnessRequest.class, node.outputs))
                 .as("a witness asks no more")
                 .isEmpty();
-        assertThat(node.swim.count(Counter.WITNESSED)).isEqualTo(1);
+        assertThat(node.swim.count(SwimCounter.WITNESSED)).isEqualTo(1);
     }
 
     @Test
-    void a_witness_that_hears_the_accused_says_nothing() {
+    void a_witness_that_gets_an_ack_does_not_confirm() {
         node.among(2, 3, 4, 5, 6);
-        List<Output> asked = List.copyOf(node.receive(3, new Message.Witness(node(2), 0), suspect(2, 0, 3)));
-        Output.Send ping = sends(Message.Ping.class, asked).get(0);
+        List<SwimOutput> asked =
+                List.copyOf(node.receive(3, new SwimMessage.WitnessRequest(node(2), 0), suspect(2, 0, 3)));
+        SwimOutput.Send ping = sends(SwimMessage.Ping.class, asked).get(0);
 
-        node.receive(2, node.ack(message(Message.Ping.class, ping).sequence(), node(2)));
+        node.receive(2, node.ack(message(SwimMessage.Ping.class, ping).sequence(), node(2)));
         node.run(PERIOD.multipliedBy(3));
 
         assertThat(node.belief(2)).isEqualTo(suspect(2, 0, 3));
     }
 
     @Test
-    void a_witness_that_heard_nobody_at_all_says_nothing() {
+    void a_witness_that_received_no_packets_does_not_confirm() {
         node.knowing(2, 3, 4, 5, 6);
-        node.receive(3, new Message.Witness(node(2), 0), suspect(2, 0, 3));
+        node.receive(3, new SwimMessage.WitnessRequest(node(2), 0), suspect(2, 0, 3));
 
         node.run(PERIOD.multipliedBy(3));
 
@@ -418,28 +423,29 @@ class SuspicionTest {
     void witness_probes_are_bounded() {
         node.among(2, 3, 4, 5, 6, 7, 8);
         for (int target = 3; target <= 8; target++) {
-            node.receive(2, new Message.Witness(node(target), 0), suspect(target, 0, 2));
-            node.receive(2, new Message.Witness(node(target), 0));
+            node.receive(2, new SwimMessage.WitnessRequest(node(target), 0), suspect(target, 0, 2));
+            node.receive(2, new SwimMessage.WitnessRequest(node(target), 0));
         }
 
-        assertThat(addressees(Message.Ping.class, node.outputs)).containsExactly(node(3), node(4), node(5), node(6));
-        assertThat(node.swim.count(Counter.WITNESSED)).isEqualTo(Probing.MOST_WITNESSES);
-        assertThat(node.swim.count(Counter.WITNESSES_REFUSED)).isEqualTo(4);
+        assertThat(addressees(SwimMessage.Ping.class, node.outputs))
+                .containsExactly(node(3), node(4), node(5), node(6));
+        assertThat(node.swim.count(SwimCounter.WITNESSED)).isEqualTo(Prober.MAX_WITNESS_PROBES);
+        assertThat(node.swim.count(SwimCounter.WITNESSES_REFUSED)).isEqualTo(4);
     }
 
     @Test
-    void nobody_witnesses_what_it_does_not_believe_or_what_it_has_accused_itself_or_for_a_stranger() {
+    void ignores_witness_requests_that_are_stale_redundant_or_from_unknown_senders() {
         node.among(2, 3, 4, 5);
         node.hear(2, suspect(4, 0, OWN, 2));
         node.hear(2, suspect(5, 3, 2));
         node.forget();
 
-        node.receive(2, new Message.Witness(node(3), 0));
-        node.receive(2, new Message.Witness(node(4), 0));
-        node.receive(2, new Message.Witness(node(5), 2));
-        node.receive(2, new Message.Witness(node(77), 0));
-        node.receive(88, new Message.Witness(node(5), 3));
+        node.receive(2, new SwimMessage.WitnessRequest(node(3), 0));
+        node.receive(2, new SwimMessage.WitnessRequest(node(4), 0));
+        node.receive(2, new SwimMessage.WitnessRequest(node(5), 2));
+        node.receive(2, new SwimMessage.WitnessRequest(node(77), 0));
+        node.receive(88, new SwimMessage.WitnessRequest(node(5), 3));
 
-        assertThat(sends(Message.Ping.class, node.outputs)).isEmpty();
+        assertThat(sends(SwimMessage.Ping.class, node.outputs)).isEmpty();
     }
 }

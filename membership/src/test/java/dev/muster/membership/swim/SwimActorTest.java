@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth.Liveness;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.SwimMessage.Packet;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
@@ -42,7 +42,7 @@ class SwimActorTest {
     private final AtomicLong nowNanos = new AtomicLong(1);
     private final SwimView view = new SwimView();
     private final PacketCodec codec = new PacketCodec("red");
-    private final BlockingQueue<Output> heard = new LinkedBlockingQueue<>();
+    private final BlockingQueue<SwimOutput> heard = new LinkedBlockingQueue<>();
     private final Swim swim = new Swim(SELF, 1_000, SwimSettings.lan(), new SplittableRandom(7), nowNanos.get());
     private final Duration untilFirstTick = Duration.ofNanos(swim.nextTickNanos() - nowNanos.get());
     private final ActorRef<SwimActor.Command> actor = KIT.spawn(SwimActor.create(new SwimActor.Setup(
@@ -65,43 +65,43 @@ class SwimActorTest {
     }
 
     @Test
-    void a_listener_is_told_the_present_first_then_each_change_whatever_another_one_throws() throws Exception {
-        actor.tell(new SwimActor.Listen(output -> {
+    void a_listener_gets_the_current_state_and_then_changes_even_if_another_throws() throws Exception {
+        actor.tell(new SwimActor.AddListener(output -> {
             throw new IllegalStateException("a listener's own fault");
         }));
-        actor.tell(new SwimActor.Listen(heard::add));
+        actor.tell(new SwimActor.AddListener(heard::add));
 
-        assertThat(nextChange()).isEqualTo(Fact.alive(SELF, 1_000));
+        assertThat(nextChange()).isEqualTo(MemberState.alive(SELF, 1_000));
 
-        actor.tell(new SwimActor.Received(frameFromPeer()));
+        actor.tell(new SwimActor.FrameReceived(frameFromPeer()));
 
         assertThat(nextChange().node()).isEqualTo(PEER);
     }
 
     @Test
-    void what_a_frame_says_is_seen_by_other_threads_and_gone_when_the_actor_stops() throws Exception {
-        actor.tell(new SwimActor.Listen(heard::add));
+    void received_state_is_visible_in_the_view_until_the_actor_stops() throws Exception {
+        actor.tell(new SwimActor.AddListener(heard::add));
         nextChange();
         nowNanos.addAndGet(PERIOD.toNanos() / 8);
 
-        actor.tell(new SwimActor.Received(frameFromPeer()));
+        actor.tell(new SwimActor.FrameReceived(frameFromPeer()));
 
         assertThat(nextChange().status()).isEqualTo(Status.ALIVE);
         awaitMailRead();
-        assertThat(view.at(PEER.contactPoint()))
-                .map(standing -> standing.fact().node())
+        assertThat(view.findByAddress(PEER.contactPoint()))
+                .map(peerState -> peerState.memberState().node())
                 .contains(PEER);
         assertThat(view.health().find(PEER)).map(peer -> peer.liveness()).contains(Liveness.ALIVE);
 
         KIT.stop(actor);
 
-        assertThat(view.at(PEER.contactPoint())).isEmpty();
+        assertThat(view.findByAddress(PEER.contactPoint())).isEmpty();
         assertThat(view.health().peers()).isEmpty();
     }
 
     @Test
-    void a_tick_that_comes_late_waits_until_what_came_meanwhile_was_read() throws Exception {
-        actor.tell(new SwimActor.Listen(heard::add));
+    void a_late_tick_waits_until_pending_frames_are_handled() throws Exception {
+        actor.tell(new SwimActor.AddListener(heard::add));
         nextChange();
         nowNanos.addAndGet(PERIOD.multipliedBy(4).toNanos());
 
@@ -117,33 +117,35 @@ class SwimActorTest {
     }
 
     @Test
-    void a_member_that_was_cleared_stays_so_until_the_cluster_of_this_node_has_removed_it() throws Exception {
-        view.cleared(PEER);
-        actor.tell(new SwimActor.Received(frameFromPeer()));
-        actor.tell(new SwimActor.Received(
-                frame(OTHER, Fact.alive(OTHER, 2_000), Fact.alive(PEER, 2_000).ended(Status.REMOVED))));
+    void a_downed_member_stays_marked_until_the_local_cluster_removes_it() throws Exception {
+        view.markDowned(PEER);
+        actor.tell(new SwimActor.FrameReceived(frameFromPeer()));
+        actor.tell(new SwimActor.FrameReceived(frame(
+                OTHER,
+                MemberState.alive(OTHER, 2_000),
+                MemberState.alive(PEER, 2_000).withFinalStatus(Status.REMOVED))));
         awaitMailRead();
 
-        assertThat(view.at(PEER.contactPoint())).isEmpty();
-        assertThat(view.isCleared(PEER)).isTrue();
+        assertThat(view.findByAddress(PEER.contactPoint())).isEmpty();
+        assertThat(view.isDowned(PEER)).isTrue();
 
-        actor.tell(new SwimActor.Followed(removalOfPeer()));
+        actor.tell(new SwimActor.ClusterEventReceived(removalOfPeer()));
         awaitMailRead();
 
-        assertThat(view.isCleared(PEER)).isFalse();
+        assertThat(view.isDowned(PEER)).isFalse();
     }
 
     @Test
     @Tag("slow")
-    void a_member_is_isolated_when_another_is_silent_and_not_when_somebody_is_who_never_joined() throws Exception {
-        actor.tell(new SwimActor.Followed(new MemberUp(member(SELF, MemberStatus.up()))));
-        actor.tell(new SwimActor.Received(frameFromPeer()));
+    void only_silent_cluster_members_cause_isolation_not_nodes_that_never_joined() throws Exception {
+        actor.tell(new SwimActor.ClusterEventReceived(new MemberUp(member(SELF, MemberStatus.up()))));
+        actor.tell(new SwimActor.FrameReceived(frameFromPeer()));
         awaitMailRead();
         passInSilence(Duration.ofSeconds(15));
 
         assertThat(view.isIsolated()).isFalse();
 
-        actor.tell(new SwimActor.Followed(new MemberUp(member(PEER, MemberStatus.up()))));
+        actor.tell(new SwimActor.ClusterEventReceived(new MemberUp(member(PEER, MemberStatus.up()))));
         awaitMailRead();
 
         assertThat(view.isIsolated()).isTrue();
@@ -168,23 +170,23 @@ class SwimActorTest {
     }
 
     private ControlFrame frameFromPeer() {
-        return frame(PEER, Fact.alive(PEER, 2_000));
+        return frame(PEER, MemberState.alive(PEER, 2_000));
     }
 
-    private ControlFrame frame(NodeId from, Fact... facts) {
-        return ControlFrame.of(codec.encode(new Packet(from, 0, new Message.Ping(9, SELF), List.of(facts))));
+    private ControlFrame frame(NodeId from, MemberState... facts) {
+        return ControlFrame.of(codec.encode(new Packet(from, 0, new SwimMessage.Ping(9, SELF), List.of(facts))));
     }
 
     /** A fresh listener is told the present when all that was told before has been done. */
     private void awaitMailRead() throws InterruptedException {
-        BlockingQueue<Output> present = new LinkedBlockingQueue<>();
-        actor.tell(new SwimActor.Listen(present::add));
+        BlockingQueue<SwimOutput> present = new LinkedBlockingQueue<>();
+        actor.tell(new SwimActor.AddListener(present::add));
         assertThat(present.poll(2, TimeUnit.MINUTES)).isNotNull();
     }
 
-    private Fact nextChange() throws InterruptedException {
-        Output output = heard.poll(2, TimeUnit.MINUTES);
-        assertThat(output).isInstanceOf(Output.Changed.class);
-        return ((Output.Changed) output).after();
+    private MemberState nextChange() throws InterruptedException {
+        SwimOutput output = heard.poll(2, TimeUnit.MINUTES);
+        assertThat(output).isInstanceOf(SwimOutput.MemberChanged.class);
+        return ((SwimOutput.MemberChanged) output).after();
     }
 }

@@ -14,18 +14,19 @@ class SwimConfigTest {
     private static final Config REFERENCE = ConfigFactory.defaultReference();
 
     @Test
-    void the_defaults_that_operators_read_are_those_of_the_settings() {
-        assertThat(SwimConfig.ofProfile(REFERENCE, "local").swim()).isEqualTo(local());
-        assertThat(SwimConfig.ofProfile(REFERENCE, "lan").swim()).isEqualTo(SwimSettings.lan());
-        assertThat(SwimConfig.ofProfile(REFERENCE, "wan").swim()).isEqualTo(wan());
-        assertThat(SwimConfig.of(REFERENCE)).isEqualTo(new SwimConfig(SwimSettings.lan(), Duration.ofSeconds(15)));
+    void the_reference_configuration_matches_the_default_settings() {
+        assertThat(SwimConfig.fromProfile(REFERENCE, "local").swim()).isEqualTo(local());
+        assertThat(SwimConfig.fromProfile(REFERENCE, "lan").swim()).isEqualTo(SwimSettings.lan());
+        assertThat(SwimConfig.fromProfile(REFERENCE, "wan").swim()).isEqualTo(wan());
+        assertThat(SwimConfig.fromConfig(REFERENCE))
+                .isEqualTo(new SwimConfig(SwimSettings.lan(), Duration.ofSeconds(15)));
     }
 
     @Test
     void a_single_value_overrides_the_one_of_the_chosen_profile() {
         Config config = with("muster.swim { profile = WAN, wan.probe.helpers = 5, lan.probe.helpers = 7 }");
 
-        SwimConfig read = SwimConfig.of(config);
+        SwimConfig read = SwimConfig.fromConfig(config);
 
         SwimSettings.Probe wan = wan().probe();
         assertThat(read.swim())
@@ -49,10 +50,10 @@ class SwimConfigTest {
                 "lan.gossip.fanout = many | muster.swim.lan.gossip.fanout has type STRING",
                 "lan.exchange.interval = soon | muster.swim.lan.exchange.interval"
             })
-    void a_wrong_value_is_refused_with_its_key_its_value_and_what_is_allowed(String setting, String sentence) {
+    void an_invalid_value_is_rejected_with_its_key_value_and_allowed_range(String setting, String sentence) {
         Config config = with("muster.swim { " + setting + " }");
 
-        assertThatThrownBy(() -> SwimConfig.of(config))
+        assertThatThrownBy(() -> SwimConfig.fromConfig(config))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(sentence);
     }

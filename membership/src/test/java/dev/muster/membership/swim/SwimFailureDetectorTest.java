@@ -6,9 +6,9 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.Output.Link;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
+import dev.muster.membership.swim.SwimOutput.Link;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.event.EventStream;
@@ -55,7 +55,7 @@ class SwimFailureDetectorTest {
         "no SWIM,     UP,   CONNECTED, 5,  available",
         "no SWIM,     UP,   CONNECTED, 6,  unavailable"
     })
-    void a_node_is_unavailable_by_verdict_or_when_heartbeats_are_missing_and_nothing_speaks_for_it(
+    void availability_combines_the_swim_status_and_missing_heartbeats(
             String swim, Link link, Isolation isolation, int missingSeconds, String expected) {
         SwimFailureDetector detector = detector(swim.equals("no SWIM") ? Optional.empty() : Optional.of(access()));
         beat(detector, 20);
@@ -67,7 +67,7 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void a_link_that_was_reported_stays_so_while_the_verdict_wavers_and_until_a_heartbeat_comes_through() {
+    void a_link_failure_persists_across_status_changes_until_a_heartbeat_arrives() {
         SwimFailureDetector detector = detector(Optional.of(access()));
         beat(detector, 20);
         stand("ALIVE", Link.DOWN, Isolation.CONNECTED);
@@ -81,7 +81,7 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void heartbeats_that_are_missing_after_this_process_stalled_prove_nothing() {
+    void heartbeats_missed_during_a_local_stall_are_not_a_failure() {
         SwimFailureDetector detector = detector(Optional.of(access()));
         beat(detector, 20);
         stand("ALIVE", Link.UP, Isolation.CONNECTED);
@@ -95,35 +95,35 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void a_verdict_that_is_taken_back_makes_the_node_available_again() {
+    void a_refutation_makes_an_unreachable_node_available_again() {
         SwimFailureDetector detector = detector(Optional.of(access()));
         beat(detector, 1);
         stand("UNREACHABLE", Link.UP, Isolation.CONNECTED);
         assertThat(detector.isAvailable()).isFalse();
 
-        view.learn(ADDRESS, Optional.of(Fact.alive(NODE, 1).aliveAt(2)));
+        view.updateMember(ADDRESS, Optional.of(MemberState.alive(NODE, 1).aliveAt(2)));
 
         assertThat(detector.isAvailable()).isTrue();
     }
 
     @Test
-    void the_run_that_counts_is_the_present_one_at_the_address() {
+    void uses_the_state_of_the_current_node_at_the_address() {
         SwimFailureDetector detector = detector(Optional.of(access()));
         beat(detector, 1);
         stand("UNREACHABLE", Link.UP, Isolation.CONNECTED);
 
-        view.learn(ADDRESS, Optional.of(Fact.alive(new NodeId("127.0.0.1", 7_001, 2), 5)));
+        view.updateMember(ADDRESS, Optional.of(MemberState.alive(new NodeId("127.0.0.1", 7_001, 2), 5)));
 
         assertThat(detector.isAvailable()).isTrue();
     }
 
     @Test
-    void another_run_at_the_address_is_proof_that_the_member_has_ended_until_it_answers_itself() {
+    void a_new_uid_at_the_address_is_unavailable_until_it_answers_a_heartbeat() {
         SwimFailureDetector detector = detector(Optional.of(access()));
         stand("ALIVE", Link.UP, Isolation.CONNECTED);
         beat(detector, 1);
 
-        view.learn(ADDRESS, Optional.of(Fact.alive(new NodeId("127.0.0.1", 7_001, 2), 5)));
+        view.updateMember(ADDRESS, Optional.of(MemberState.alive(new NodeId("127.0.0.1", 7_001, 2), 5)));
         assertThat(detector.isAvailable()).isFalse();
 
         beat(detector, 1);
@@ -131,7 +131,7 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void a_window_that_pekko_takes_is_taken() {
+    void accepts_every_sample_size_that_pekko_accepts() {
         Config large = ConfigFactory.parseString("max-sample-size = 20000")
                 .withFallback(ConfigFactory.defaultReference().getConfig("pekko.cluster.failure-detector"));
 
@@ -140,7 +140,7 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void a_node_that_never_answered_a_heartbeat_is_not_watched_and_available() {
+    void a_node_without_heartbeats_is_available_and_not_monitored() {
         SwimFailureDetector detector = detector(Optional.empty());
 
         assertThat(detector.isMonitoring()).isFalse();
@@ -148,7 +148,7 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void the_few_settings_of_the_detector_between_data_centres_are_enough() {
+    void accepts_the_reduced_settings_of_the_cross_data_center_detector() {
         SwimFailureDetector detector = new SwimFailureDetector(
                 ConfigFactory.defaultReference().getConfig("pekko.cluster.multi-data-center.failure-detector"),
                 Optional::empty,
@@ -161,7 +161,7 @@ class SwimFailureDetectorTest {
     }
 
     @Test
-    void a_detector_finds_its_swim_by_the_event_stream_even_if_it_was_made_first() {
+    void finds_swim_through_the_event_stream_even_if_created_before_it() {
         EventStream mine = new EventStream(null, false);
         SwimFailureDetector detector = new SwimFailureDetector(
                 ConfigFactory.defaultReference().getConfig("pekko.cluster.failure-detector"), mine);
@@ -174,7 +174,7 @@ class SwimFailureDetectorTest {
 
         assertThat(detector.isAvailable()).isFalse();
         assertThat(SwimAccess.find(new EventStream(null, false))).isEmpty();
-        SwimAccess.forget(mine);
+        SwimAccess.unregister(mine);
         assertThat(SwimAccess.find(mine)).isEmpty();
     }
 
@@ -192,16 +192,16 @@ class SwimFailureDetectorTest {
     }
 
     private void stand(String swim, Link link, Isolation isolation) {
-        Fact alive = Fact.alive(NODE, 1);
-        Optional<Fact> fact = switch (swim) {
+        MemberState alive = MemberState.alive(NODE, 1);
+        Optional<MemberState> fact = switch (swim) {
             case "ALIVE" -> Optional.of(alive);
             case "SUSPECT" -> Optional.of(alive.suspectedBy(SuspectingNodes.of(9)));
-            case "UNREACHABLE" -> Optional.of(alive.unreachable());
+            case "UNREACHABLE" -> Optional.of(alive.asUnreachable());
             default -> Optional.empty();
         };
-        view.learn(ADDRESS, fact);
-        view.learn(NODE, link);
-        view.learn(isolation);
+        view.updateMember(ADDRESS, fact);
+        view.updateLink(NODE, link);
+        view.updateIsolation(isolation);
     }
 
     private void beat(SwimFailureDetector detector, int times) {

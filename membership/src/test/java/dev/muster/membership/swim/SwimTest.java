@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact.Metadata;
-import dev.muster.membership.swim.Fact.SuspectingNodes;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.MemberState.SuspectingNodes;
+import dev.muster.membership.swim.SwimMessage.Packet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -33,25 +33,25 @@ class SwimTest {
     private final NodeUnderTest node = new NodeUnderTest();
 
     /** Feeds a node any inputs, among them what it might hear itself; returns all it did. */
-    private static List<Output> anyLife(NodeUnderTest node, long seed) {
+    private static List<SwimOutput> anyLife(NodeUnderTest node, long seed) {
         RandomGenerator random = new SplittableRandom(seed);
         node.among(2, 3, 4, 5, 6);
         for (int step = 0; step < 400; step++) {
-            Fact said = CodecSamples.fact(random);
+            MemberState said = CodecSamples.memberState(random);
             int peer = 2 + random.nextInt(6);
             switch (random.nextInt(8)) {
                 case 0 -> node.hear(peer, said);
                 case 1 -> node.hear(peer, suspect(2 + random.nextInt(6), random.nextInt(3), peer));
                 case 2 -> node.hear(peer, suspect(OWN, node.swim.incarnation(), peer));
                 case 3 -> {
-                    List<Message> messages = CodecSamples.messages(random);
+                    List<SwimMessage> messages = CodecSamples.messages(random);
                     node.receive(node(peer), random.nextInt(4), messages.get(random.nextInt(messages.size())), said);
                 }
                 case 4 -> node.after(Duration.ofMillis(random.nextInt(3_000)));
                 case 5 ->
-                    node.keep(
-                            node.swim.seek(node.nowNanos, List.of(node(peer + 4).contactPoint())));
-                case 6 -> node.keep(node.swim.meet(node.nowNanos, said.node()));
+                    node.keep(node.swim.setContactPoints(
+                            node.nowNanos, List.of(node(peer + 4).contactPoint())));
+                case 6 -> node.keep(node.swim.addClusterMember(node.nowNanos, said.node()));
                 default -> node.run(Duration.ofMillis(random.nextInt(1_500)));
             }
         }
@@ -61,8 +61,8 @@ class SwimTest {
     @Test
     void the_same_seed_and_inputs_give_the_same_outputs() {
         for (long seed = 0; seed < 10; seed++) {
-            List<Output> first = anyLife(new NodeUnderTest(), seed);
-            List<Output> second = anyLife(new NodeUnderTest(), seed);
+            List<SwimOutput> first = anyLife(new NodeUnderTest(), seed);
+            List<SwimOutput> second = anyLife(new NodeUnderTest(), seed);
 
             assertThat(first).as("seed %d", seed).hasSizeGreaterThan(300).isEqualTo(second);
         }
@@ -70,12 +70,12 @@ class SwimTest {
 
     /** Instants are compared by subtraction: a clock may start anywhere, and wrap. */
     @Test
-    void where_the_clock_starts_plays_no_part() {
-        EnumSet<Rule> all = EnumSet.allOf(Rule.class);
-        List<Output> fromZero = anyLife(new NodeUnderTest(SwimSettings.lan(), all, 1, 0), 5);
+    void behavior_does_not_depend_on_the_clock_origin() {
+        EnumSet<SwimRule> all = EnumSet.allOf(SwimRule.class);
+        List<SwimOutput> fromZero = anyLife(new NodeUnderTest(SwimSettings.lan(), all, 1, 0), 5);
 
         for (long start : new long[] {-1, Long.MIN_VALUE, Long.MAX_VALUE, Long.MAX_VALUE - 60 * NodeUnderTest.SECOND}) {
-            List<Output> other = anyLife(new NodeUnderTest(SwimSettings.lan(), all, 1, start), 5);
+            List<SwimOutput> other = anyLife(new NodeUnderTest(SwimSettings.lan(), all, 1, start), 5);
             assertThat(other).as("start %d", start).isEqualTo(fromZero);
         }
     }
@@ -108,7 +108,7 @@ class SwimTest {
             early.after(Duration.ofMillis(7));
         }
 
-        assertThat(early.swim.count(Counter.PROBES)).isLessThanOrEqualTo(1);
+        assertThat(early.swim.count(SwimCounter.PROBES)).isLessThanOrEqualTo(1);
         assertThat(early.swim.localHealth()).isZero();
     }
 
@@ -117,7 +117,7 @@ class SwimTest {
     void first_probes_are_spread_over_the_period() {
         TreeSet<Long> tenths = new TreeSet<>();
         for (long seed = 0; seed < 200; seed++) {
-            NodeUnderTest any = new NodeUnderTest(SwimSettings.lan(), EnumSet.allOf(Rule.class), seed, 0);
+            NodeUnderTest any = new NodeUnderTest(SwimSettings.lan(), EnumSet.allOf(SwimRule.class), seed, 0);
             any.knowing(2);
             any.nextProbe();
             tenths.add(any.nowNanos / (100 * NodeUnderTest.MILLISECOND));
@@ -127,75 +127,76 @@ class SwimTest {
     }
 
     @Test
-    void a_stranger_that_pings_is_answered_with_an_introduction_and_asked_for_its_own_by_an_empty_belief() {
+    void a_ping_from_an_unknown_node_gets_own_state_and_an_empty_recipient_status() {
         node.among(2, 3);
         node.hear(2, suspect(3, 0, 2));
 
-        List<Output> outputs = node.receive(9, new Message.Ping(4, SELF));
+        List<SwimOutput> outputs = node.receive(9, new SwimMessage.Ping(4, SELF));
 
         assertThat(outputs)
-                .containsExactly(new Output.Send(
+                .containsExactly(new SwimOutput.Send(
                         node(9),
                         new Packet(
                                 SELF,
                                 0,
-                                new Message.Ack(4, SELF, Optional.empty(), node.swim.digest()),
+                                new SwimMessage.Ack(4, SELF, Optional.empty(), node.swim.digest()),
                                 List.of(alive(OWN)))));
         assertThat(node.swim.find(node(9))).isEmpty();
     }
 
     @Test
-    void what_this_node_says_itself_is_not_heard() {
+    void ignores_packets_from_itself() {
         node.among(2, 3);
 
-        assertThat(node.receive(SELF, 9, new Message.Ping(4, SELF), alive(8))).isEmpty();
+        assertThat(node.receive(SELF, 9, new SwimMessage.Ping(4, SELF), alive(8)))
+                .isEmpty();
         assertThat(node.swim.find(node(8))).isEmpty();
     }
 
     @Test
-    void a_description_is_spread_under_a_higher_version_and_refutes_nothing() {
+    void new_metadata_is_gossiped_with_a_higher_version_and_the_same_incarnation() {
         node.among(2, 3);
 
-        node.swim.describe(node.nowNanos, new byte[] {7});
-        node.swim.describe(node.nowNanos, new byte[] {8});
+        node.swim.setMetadata(node.nowNanos, new byte[] {7});
+        node.swim.setMetadata(node.nowNanos, new byte[] {8});
 
-        Fact described = alive(OWN).describedBy(new Metadata(2, new byte[] {8}));
+        MemberState described = alive(OWN).withMetadata(new Metadata(2, new byte[] {8}));
         assertThat(node.swim.find(SELF)).contains(described);
-        assertThat(sends(Message.Gossip.class, node.run(Duration.ofMillis(200))))
+        assertThat(sends(SwimMessage.Gossip.class, node.run(Duration.ofMillis(200))))
                 .isNotEmpty()
                 .allSatisfy(send -> assertThat(send.packet().gossip()).contains(described));
     }
 
     @Test
-    void too_long_a_description_changes_nothing() {
-        assertThatThrownBy(() -> node.swim.describe(0, new byte[Metadata.MOST_BYTES + 1]))
+    void oversized_metadata_changes_nothing() {
+        assertThatThrownBy(() -> node.swim.setMetadata(0, new byte[Metadata.MAX_BYTES + 1]))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("512");
         assertThat(node.swim.find(SELF)).contains(alive(OWN));
     }
 
     @Test
-    void new_metadata_of_another_is_a_change_that_leaves_its_suspicion_alone() {
+    void new_metadata_of_a_suspect_does_not_affect_the_suspicion() {
         node.among(2, 3);
         node.hear(3, suspect(2, 0, 3));
-        Fact described = alive(2).describedBy(new Metadata(1, new byte[] {7}));
+        MemberState described = alive(2).withMetadata(new Metadata(1, new byte[] {7}));
 
-        List<Output> outputs = node.hear(3, described);
+        List<SwimOutput> outputs = node.hear(3, described);
 
         assertThat(outputs)
-                .containsExactly(new Output.Changed(
+                .containsExactly(new SwimOutput.MemberChanged(
                         Optional.of(suspect(2, 0, 3)), described.suspectedBy(SuspectingNodes.of(3))));
     }
 
     @Test
-    void a_node_must_be_a_run() {
+    void the_local_node_must_have_a_uid() {
         assertThatThrownBy(() -> new Swim(run(OWN, NodeId.ANY_RUN), 0, SwimSettings.lan(), new SplittableRandom(1), 0))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("must be a run");
+                .hasMessageContaining("must have a nonzero uid");
     }
 
     @Test
-    void the_unreachable_are_sent_gossip_for_a_while_and_no_longer() {
+    void unreachable_nodes_receive_gossip_for_a_limited_time() {
         node.among(2, 3);
         node.hear(3, unreachable(2, 0, 3));
 
@@ -203,21 +204,21 @@ class SwimTest {
         node.forget();
         node.hear(3, alive(3, 1));
         node.run(Duration.ofMillis(400));
-        assertThat(sends(Message.Gossip.class, node.outputs))
-                .extracting(Output.Send::to)
+        assertThat(sends(SwimMessage.Gossip.class, node.outputs))
+                .extracting(SwimOutput.Send::to)
                 .contains(node(2));
 
         node.run(Duration.ofSeconds(2));
         node.forget();
         node.hear(3, alive(3, 2));
         node.run(Duration.ofMillis(400));
-        assertThat(sends(Message.Gossip.class, node.outputs))
-                .extracting(Output.Send::to)
+        assertThat(sends(SwimMessage.Gossip.class, node.outputs))
+                .extracting(SwimOutput.Send::to)
                 .doesNotContain(node(2));
     }
 
     @Test
-    void each_piece_of_news_is_sent_as_often_as_the_limit_says() {
+    void each_update_is_sent_up_to_the_retransmit_limit() {
         node.among(2, 3, 4, 5);
         node.run(PERIOD.multipliedBy(20));
         node.forget();
@@ -233,15 +234,15 @@ class SwimTest {
 
     /** A stranger that pings does not use up what is to be sent to members. */
     @Test
-    void strangers_get_no_news() {
+    void unknown_nodes_receive_no_queued_gossip() {
         node.among(2, 3);
         node.hear(2, alive(3, 1));
 
         for (int ping = 0; ping < 20; ping++) {
-            assertThat(sends(node.receive(9, new Message.Ping(ping, SELF))))
+            assertThat(sends(node.receive(9, new SwimMessage.Ping(ping, SELF))))
                     .allSatisfy(send -> assertThat(send.packet().gossip()).containsExactly(alive(OWN)));
         }
-        assertThat(node.swim.count(Counter.RUMORS_SENT)).isZero();
+        assertThat(node.swim.count(SwimCounter.RUMORS_SENT)).isZero();
     }
 
     @Test
@@ -254,25 +255,30 @@ class SwimTest {
         List<NodeId> peers = IntStream.range(2, 60)
                 .mapToObj(number -> new NodeId("node-" + number + domain, 25_520, number))
                 .toList();
-        List<Output> outputs = new ArrayList<>();
+        List<SwimOutput> outputs = new ArrayList<>();
         for (NodeId peer : peers) {
-            Fact fact = Fact.alive(peer, 1_790_000_000_000L).aliveAt(1);
-            outputs.addAll(swim.receive(0, new Packet(peer, 1, new Message.Gossip(), List.of(fact))));
+            MemberState memberState =
+                    MemberState.alive(peer, 1_790_000_000_000L).aliveAt(1);
+            outputs.addAll(swim.receive(0, new Packet(peer, 1, new SwimMessage.Gossip(), List.of(memberState))));
             outputs.addAll(swim.receive(
                     0,
                     new Packet(
-                            peer, 1, new Message.Gossip(), List.of(fact.suspectedBy(SuspectingNodes.of(3, 4, 5, 6))))));
+                            peer,
+                            1,
+                            new SwimMessage.Gossip(),
+                            List.of(memberState.suspectedBy(SuspectingNodes.of(3, 4, 5, 6))))));
         }
         for (NodeId peer : peers) {
-            outputs.addAll(swim.receive(0, new Packet(peer, 1, new Message.Ping(-1, self), List.of())));
-            outputs.addAll(swim.receive(0, new Packet(peer, 1, new Message.IndirectPing(-1, peers.get(3)), List.of())));
+            outputs.addAll(swim.receive(0, new Packet(peer, 1, new SwimMessage.Ping(-1, self), List.of())));
+            outputs.addAll(
+                    swim.receive(0, new Packet(peer, 1, new SwimMessage.IndirectPing(-1, peers.get(3)), List.of())));
         }
         for (long now = swim.nextTickNanos(); now < 5 * NodeUnderTest.SECOND; now = swim.nextTickNanos()) {
             outputs.addAll(swim.tick(now));
         }
 
         List<Integer> sizes = sends(outputs).stream()
-                .filter(send -> !(send.packet().message() instanceof Message.Summary))
+                .filter(send -> !(send.packet().message() instanceof SwimMessage.BucketChecksums))
                 .map(send -> codec.encode(send.packet()).length)
                 .toList();
         assertThat(sizes).hasSizeGreaterThan(100).allMatch(size -> size <= 1_400);
@@ -280,27 +286,27 @@ class SwimTest {
     }
 
     @Test
-    void members_beyond_the_bound_are_turned_away() {
-        for (int number = 2; number < MemberTable.MOST_MEMBERS + 12; number += 64) {
-            Fact[] facts = IntStream.range(number, number + 64)
+    void rejects_members_beyond_the_limit() {
+        for (int number = 2; number < MemberTable.MAX_MEMBERS + 12; number += 64) {
+            MemberState[] facts = IntStream.range(number, number + 64)
                     .mapToObj(NodeUnderTest::alive)
-                    .toArray(Fact[]::new);
-            node.swim.receive(0, new Packet(node(2), 0, new Message.Gossip(), List.of(facts)));
+                    .toArray(MemberState[]::new);
+            node.swim.receive(0, new Packet(node(2), 0, new SwimMessage.Gossip(), List.of(facts)));
         }
 
-        assertThat(node.swim.reachable()).isEqualTo(MemberTable.MOST_MEMBERS);
-        assertThat(node.swim.facts())
-                .hasSize(MemberTable.MOST_MEMBERS + 1)
+        assertThat(node.swim.reachableCount()).isEqualTo(MemberTable.MAX_MEMBERS);
+        assertThat(node.swim.memberStates())
+                .hasSize(MemberTable.MAX_MEMBERS + 1)
                 .isSortedAccordingTo((one, other) -> one.node().compareTo(other.node()));
-        assertThat(node.swim.count(Counter.MEMBERS_REFUSED)).isPositive();
+        assertThat(node.swim.count(SwimCounter.MEMBERS_REFUSED)).isPositive();
     }
 
     /** One of each permitted subclass, so that none is forgotten in the dispatch. */
     @Test
-    void every_kind_of_message_is_taken_from_members_and_from_strangers() {
+    void handles_every_message_type_from_members_and_unknown_senders() {
         node.among(2, 3);
 
-        for (Message message : CodecSamples.messages(new SplittableRandom(1))) {
+        for (SwimMessage message : CodecSamples.messages(new SplittableRandom(1))) {
             node.receive(2, message);
             node.receive(9, message);
         }

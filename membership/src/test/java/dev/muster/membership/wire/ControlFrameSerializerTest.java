@@ -16,36 +16,36 @@ class ControlFrameSerializerTest {
     private final ControlFrameSerializer serializer = new ControlFrameSerializer();
 
     @Test
-    void a_frame_of_any_size_up_to_the_bound_comes_back_as_it_was() {
-        for (int size : new int[] {1, 2, 1_400, ControlFrame.MOST_BYTES}) {
+    void a_frame_of_any_size_up_to_the_limit_round_trips() {
+        for (int size : new int[] {1, 2, 1_400, ControlFrame.MAX_BYTES}) {
             byte[] bytes = new byte[size];
             new Random(size).nextBytes(bytes);
 
             ControlFrame frame = read(serializer.toBinary(ControlFrame.of(bytes)));
 
-            assertThat(frame.fault()).as("size %d", size).isEmpty();
+            assertThat(frame.dropReason()).as("size %d", size).isEmpty();
             assertThat(frame.bytes()).as("size %d", size).isEqualTo(bytes);
         }
     }
 
     @Test
-    void what_arrives_oversized_empty_or_of_another_kind_says_why_it_was_dropped_and_keeps_no_bytes() {
-        ControlFrame oversized = read(new byte[ControlFrame.MOST_BYTES + 1]);
+    void oversized_empty_or_unknown_input_becomes_a_placeholder_with_a_drop_reason() {
+        ControlFrame oversized = read(new byte[ControlFrame.MAX_BYTES + 1]);
         ControlFrame empty = read(new byte[0]);
         ControlFrame later = (ControlFrame) serializer.fromBinary(new byte[] {1}, "g");
 
-        assertThat(oversized.fault()).contains(FrameFault.OVERSIZED);
+        assertThat(oversized.dropReason()).contains(FrameDropReason.OVERSIZED);
         assertThat(oversized.bytes()).isEmpty();
-        assertThat(empty.fault()).contains(FrameFault.MALFORMED);
-        assertThat(later.fault()).contains(FrameFault.UNKNOWN_KIND);
+        assertThat(empty.dropReason()).contains(FrameDropReason.MALFORMED);
+        assertThat(later.dropReason()).contains(FrameDropReason.UNKNOWN_KIND);
     }
 
     @Test
-    void no_frame_is_made_without_bytes_or_beyond_the_bound_and_a_dropped_one_is_not_sent() {
+    void rejects_empty_and_oversized_frames_and_serializing_a_placeholder() {
         assertThatThrownBy(() -> ControlFrame.of(new byte[0])).hasMessageContaining("1 to 65536 bytes, had 0");
-        assertThatThrownBy(() -> ControlFrame.of(new byte[ControlFrame.MOST_BYTES + 1]))
+        assertThatThrownBy(() -> ControlFrame.of(new byte[ControlFrame.MAX_BYTES + 1]))
                 .hasMessageContaining("had 65537");
-        assertThatThrownBy(() -> serializer.toBinary(ControlFrame.dropped(FrameFault.MALFORMED)))
+        assertThatThrownBy(() -> serializer.toBinary(ControlFrame.dropped(FrameDropReason.MALFORMED)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> serializer.toBinary("text")).isInstanceOf(IllegalArgumentException.class);
     }

@@ -3,10 +3,10 @@ package dev.muster.membership.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact;
-import dev.muster.membership.swim.Message;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.PacketCodec;
+import dev.muster.membership.swim.SwimMessage;
+import dev.muster.membership.swim.SwimMessage.Packet;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -30,21 +30,21 @@ class ControlTransportTest {
     }
 
     @Test
-    void a_frame_of_ours_is_read_and_one_of_another_cluster_is_counted_and_dropped() {
+    void decodes_a_frame_from_this_cluster_and_drops_one_from_another() {
         byte[] ours = frameOf("red");
         byte[] theirs = frameOf("blue");
 
         assertThat(read(ours)).map(Packet::from).contains(PEER);
         assertThat(read(theirs)).isEmpty();
 
-        assertThat(transport.counts())
+        assertThat(transport.counters())
                 .containsEntry("frames-received", 2L)
                 .containsEntry("frames-dropped-other-cluster", 1L)
                 .containsEntry("frames-dropped-malformed", 0L);
     }
 
     @Test
-    void hostile_bytes_are_dropped_and_never_thrown() {
+    void malformed_bytes_are_dropped_without_an_exception() {
         Random random = new Random(1772);
         byte[] good = frameOf("red");
         int dropped = 0;
@@ -56,57 +56,61 @@ class ControlTransportTest {
             dropped += read(bytes).isEmpty() ? 1 : 0;
         }
 
-        long counted = transport.counts().get("frames-dropped-malformed")
-                + transport.counts().get("frames-dropped-other-cluster");
+        long counted = transport.counters().get("frames-dropped-malformed")
+                + transport.counters().get("frames-dropped-other-cluster");
         assertThat(counted).isEqualTo(dropped).isGreaterThan(1_000);
-        assertThat(transport.counts()).containsEntry("frames-received", 2_000L);
+        assertThat(transport.counters()).containsEntry("frames-received", 2_000L);
     }
 
     @Test
-    void what_was_refused_on_arrival_counts_under_its_reason() {
-        for (FrameFault fault : FrameFault.values()) {
-            Optional<Packet> packet = transport.read(ControlFrame.dropped(fault), codec::isOurs, codec::decode);
+    void a_frame_rejected_on_arrival_is_counted_under_its_reason() {
+        for (FrameDropReason fault : FrameDropReason.values()) {
+            Optional<Packet> packet =
+                    transport.decodeOrDrop(ControlFrame.dropped(fault), codec::isFromSameCluster, codec::decode);
 
             assertThat(packet).as("%s", fault).isEmpty();
         }
 
-        assertThat(transport.counts())
+        assertThat(transport.counters())
                 .containsEntry("frames-dropped-oversized", 1L)
                 .containsEntry("frames-dropped-unknown-kind", 1L)
                 .containsEntry("frames-dropped-malformed", 1L);
     }
 
     @Test
-    void a_frame_beyond_the_bound_is_not_sent() {
-        transport.send(PEER, new byte[ControlFrame.MOST_BYTES + 1]);
+    void an_oversized_frame_is_not_sent() {
+        transport.send(PEER, new byte[ControlFrame.MAX_BYTES + 1]);
         transport.send(PEER, new byte[0]);
-        transport.send(PEER, new byte[ControlFrame.MOST_BYTES]);
+        transport.send(PEER, new byte[ControlFrame.MAX_BYTES]);
 
-        assertThat(transport.counts()).containsEntry("frames-sent", 1L).containsEntry("frames-dropped-unsendable", 2L);
+        assertThat(transport.counters())
+                .containsEntry("frames-sent", 1L)
+                .containsEntry("frames-dropped-unsendable", 2L);
     }
 
     @Test
-    void a_reason_is_told_at_first_and_then_at_most_once_a_minute() {
-        FrameCounts counts = new FrameCounts("nobody");
+    void logs_the_first_drop_and_then_at_most_once_per_minute_for_each_reason() {
+        FrameCounters counts = new FrameCounters("nobody");
         long minute = 60_000_000_000L;
         long start = Long.MAX_VALUE - minute / 2;
 
-        assertThat(counts.dropped(FrameFault.MALFORMED, "first", start)).isTrue();
-        assertThat(counts.dropped(FrameFault.MALFORMED, "soon", start + minute - 1))
+        assertThat(counts.recordDropped(FrameDropReason.MALFORMED, "first", start))
+                .isTrue();
+        assertThat(counts.recordDropped(FrameDropReason.MALFORMED, "soon", start + minute - 1))
                 .isFalse();
-        assertThat(counts.dropped(FrameFault.OVERSIZED, "another reason", start + 1))
+        assertThat(counts.recordDropped(FrameDropReason.OVERSIZED, "another reason", start + 1))
                 .isTrue();
-        assertThat(counts.dropped(FrameFault.MALFORMED, "a minute later", start + minute))
+        assertThat(counts.recordDropped(FrameDropReason.MALFORMED, "a minute later", start + minute))
                 .isTrue();
-        assertThat(counts.count(FrameFault.MALFORMED)).isEqualTo(3);
+        assertThat(counts.droppedCount(FrameDropReason.MALFORMED)).isEqualTo(3);
     }
 
     private Optional<Packet> read(byte[] bytes) {
-        return transport.read(ControlFrame.of(bytes), codec::isOurs, codec::decode);
+        return transport.decodeOrDrop(ControlFrame.of(bytes), codec::isFromSameCluster, codec::decode);
     }
 
     private static byte[] frameOf(String clusterName) {
         return new PacketCodec(clusterName)
-                .encode(new Packet(PEER, 3, new Message.Ping(5, PEER), List.of(Fact.alive(PEER, 1_000))));
+                .encode(new Packet(PEER, 3, new SwimMessage.Ping(5, PEER), List.of(MemberState.alive(PEER, 1_000))));
     }
 }

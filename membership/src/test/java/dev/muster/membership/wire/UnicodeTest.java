@@ -23,7 +23,7 @@ class UnicodeTest {
     }
 
     @Test
-    void refusal_names_the_text_and_the_position() {
+    void the_error_names_the_text_and_the_position() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Unicode.requireWellFormed("a key", "gift " + GIFT.charAt(0)))
                 .withMessage("a key must be Unicode, has half a surrogate pair at index 5");

@@ -12,28 +12,28 @@ import java.util.zip.ZipFile;
 
 /** Looks for classes in one entry of a class path, by names such as {@code java/lang/Object.class}. */
 public final class ClassFiles {
-    private static final String ENDING = ".class";
+    private static final String SUFFIX = ".class";
 
     private ClassFiles() {}
 
-    public static String nameOf(Class<?> type) {
-        return type.getName().replace('.', '/') + ENDING;
+    public static String resourceNameOf(Class<?> type) {
+        return type.getName().replace('.', '/') + SUFFIX;
     }
 
     /** The names of all classes in a jar. */
-    static Set<String> in(Path jar) throws IOException {
+    static Set<String> listClasses(Path jar) throws IOException {
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             return zip.stream()
                     .map(ZipEntry::getName)
-                    .filter(name -> name.endsWith(ENDING))
+                    .filter(name -> name.endsWith(SUFFIX))
                     .collect(Collectors.toSet());
         }
     }
 
     /** Whether one of these jars and folders has one of these classes. */
-    public static boolean hasAny(Collection<Path> entries, Collection<String> names) throws IOException {
+    public static boolean containsAny(Collection<Path> entries, Collection<String> names) throws IOException {
         for (Path entry : entries) {
-            if (hasAny(entry, names)) {
+            if (containsAny(entry, names)) {
                 return true;
             }
         }
@@ -41,7 +41,7 @@ public final class ClassFiles {
     }
 
     /** Whether a jar or folder has one of these; what does not exist has none. */
-    static boolean hasAny(Path entry, Collection<String> names) throws IOException {
+    static boolean containsAny(Path entry, Collection<String> names) throws IOException {
         File file = entry.toFile();
         if (!file.isFile()) {
             return names.stream().anyMatch(name -> Files.exists(entry.resolve(name)));

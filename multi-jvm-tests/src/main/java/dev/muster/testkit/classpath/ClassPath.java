@@ -15,12 +15,12 @@ import java.util.stream.Stream;
  * The class path of a test, in two parts that keep their order.
  *
  * @param jars its jars
- * @param folders its folders, or the jars they were packed into
+ * @param directories its folders, or the jars they were packed into
  */
-public record ClassPath(List<Path> jars, List<Path> folders) {
+public record ClassPath(List<Path> jars, List<Path> directories) {
     /** What this JVM runs with; entries that do not exist are left out. */
     public static ClassPath ofThisJvm() {
-        List<Path> entries = Arrays.stream(textOfThisJvm().split(File.pathSeparator))
+        List<Path> entries = Arrays.stream(rawClassPath().split(File.pathSeparator))
                 .filter(entry -> !entry.isEmpty())
                 .map(entry -> Path.of(entry).toAbsolutePath().normalize())
                 .filter(Files::exists)
@@ -32,35 +32,35 @@ public record ClassPath(List<Path> jars, List<Path> folders) {
     }
 
     /** Surefire may start this JVM from a jar that holds only a manifest; it then keeps the real path in a property. */
-    public static String textOfThisJvm() {
+    public static String rawClassPath() {
         return System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     }
 
     /** This path with each folder packed into a jar. */
-    public ClassPath packed(Path cache) throws IOException {
+    public ClassPath packDirectories(Path cache) throws IOException {
         List<Path> packed = new ArrayList<>();
-        for (Path folder : folders) {
-            FolderJar.of(folder, cache).ifPresent(packed::add);
+        for (Path directory : directories) {
+            DirectoryJar.getOrCreate(directory, cache).ifPresent(packed::add);
         }
         return new ClassPath(jars, packed);
     }
 
     /** Whether {@code type} comes from a folder of this path. */
-    public boolean hasInFolder(Class<?> type) {
+    public boolean isLoadedFromDirectory(Class<?> type) {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         try {
             return source != null
                     && source.getLocation() != null
-                    && hasFolder(Path.of(source.getLocation().toURI()).toRealPath());
+                    && containsDirectory(Path.of(source.getLocation().toURI()).toRealPath());
         } catch (URISyntaxException | IllegalArgumentException | IOException notAFile) {
             return false;
         }
     }
 
     /** Class loaders know folders by their real names, and a class path may have others. */
-    private boolean hasFolder(Path real) throws IOException {
-        for (Path folder : folders) {
-            if (folder.toRealPath().equals(real)) {
+    private boolean containsDirectory(Path realPath) throws IOException {
+        for (Path directory : directories) {
+            if (directory.toRealPath().equals(realPath)) {
                 return true;
             }
         }
@@ -68,12 +68,12 @@ public record ClassPath(List<Path> jars, List<Path> folders) {
     }
 
     /** The jars alone. */
-    public ClassPath withoutFolders() {
+    public ClassPath withoutDirectories() {
         return new ClassPath(jars, List.of());
     }
 
     /** The order: jars, then folders. */
     public List<Path> entries() {
-        return Stream.concat(jars.stream(), folders.stream()).toList();
+        return Stream.concat(jars.stream(), directories.stream()).toList();
     }
 }

@@ -4,12 +4,12 @@ package dev.muster.testkit.control;
 @FunctionalInterface
 public interface EventListener {
     /** Does nothing. */
-    EventListener NOBODY = event -> {};
+    EventListener NO_OP = event -> {};
 
     /**
      * Called for the events of one process in the order pushed, by one thread of its own, so it may call that process;
      * different processes call at the same time. A listener that falls 10 000 events behind loses the oldest, and gets a
-     * {@link Dropped} in their place.
+     * {@link DroppedEvents} in their place.
      */
-    void event(PushedEvent event);
+    void onEvent(PushedEvent event);
 }

@@ -10,6 +10,6 @@ import java.io.Serializable;
  *
  * @param process the name given at launch
  * @param nodeNanos the process's {@link System#nanoTime} at the push
- * @param value what was pushed, or a {@link Dropped} or {@code Stalled} of the kit's own
+ * @param value what was pushed, or a {@link DroppedEvents} or {@code StallReport} of the kit's own
  */
 public record PushedEvent(String process, long nodeNanos, Serializable value) {}

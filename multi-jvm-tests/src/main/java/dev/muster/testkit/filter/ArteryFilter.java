@@ -28,69 +28,74 @@ final class ArteryFilter {
     private static final String INBOUND_STAGE = "org.apache.pekko.remote.artery.InboundTestStage";
     private static final String OUTBOUND_STAGE = "org.apache.pekko.remote.artery.OutboundTestStage";
     /** The question comes through the state and the tree of a set of Scala. */
-    private static final int MOST_FRAMES = 24;
+    private static final int MAX_STACK_FRAMES = 24;
 
-    private static final StackWalker STACK = StackWalker.getInstance();
+    private static final StackWalker STACK_WALKER = StackWalker.getInstance();
 
     private ArteryFilter() {}
 
     /** Replaces what {@code system} does not let through; in force when it returns. */
-    static void hold(ExtendedActorSystem system, NodeCuts cuts) {
+    static void applyCuts(ExtendedActorSystem system, NodeCuts cuts) {
         Address self = system.provider().getDefaultAddress();
-        stateOf(system).set(new TestState(blackholes(self, cuts), Option.empty()));
+        testStateOf(system).set(new TestState(blackholes(self, cuts), Option.empty()));
     }
 
     @SuppressWarnings("unchecked") // Java sees no type arguments in the signatures of Scala's maps
     private static Map<Address, Set<Address>> blackholes(Address self, NodeCuts cuts) {
         Map<Address, Set<Address>> none = Map$.MODULE$.empty();
-        return cuts.isEmpty() ? none : none.updated(self, setOf(cuts, self));
+        return cuts.isEmpty() ? none : none.updated(self, directionAwareSet(cuts, self));
     }
 
-    private static AtomicReference<Object> stateOf(ExtendedActorSystem system) {
+    private static AtomicReference<Object> testStateOf(ExtendedActorSystem system) {
         boolean isTestMode = system.settings().config().getBoolean(FilterExtension.TEST_MODE);
         if (!isTestMode || !(system.provider() instanceof RemoteActorRefProvider provider)) {
             throw new IllegalStateException(
                     FilterExtension.TEST_MODE + " must be on in a node of mode FILTER, was off");
         }
         Object transport = provider.transport();
-        Object shared = read(ArteryTransport.class, "testState", transport);
-        if (read(shared.getClass(), "state", shared) instanceof AtomicReference<?> state) {
+        Object shared = readField(ArteryTransport.class, "testState", transport);
+        if (readField(shared.getClass(), "state", shared) instanceof AtomicReference<?> state) {
             @SuppressWarnings("unchecked") // it holds a TestState, and is given one
             AtomicReference<Object> typed = (AtomicReference<Object>) state;
             return typed;
         }
-        throw new IllegalStateException("this release of Pekko keeps the state of its test mode otherwise");
+        throw new IllegalStateException(
+                "Unsupported Pekko version: the state of Artery's test mode is not an AtomicReference");
     }
 
-    private static Object read(Class<?> type, String name, Object from) {
+    private static Object readField(Class<?> type, String name, Object instance) {
         try {
             Field field = type.getDeclaredField(name);
             field.setAccessible(true);
-            return field.get(from);
-        } catch (ReflectiveOperationException other) {
-            throw new IllegalStateException("this release of Pekko keeps the state of its test mode otherwise", other);
+            return field.get(instance);
+        } catch (ReflectiveOperationException failure) {
+            throw new IllegalStateException(
+                    "Unsupported Pekko version: failed to read the state of Artery's test mode by reflection", failure);
         }
     }
 
     /** A set of one address, ordered so that it equals each that is cut: Java cannot implement a set of Scala otherwise. */
-    private static Set<Address> setOf(NodeCuts cuts, Address self) {
-        Comparator<Address> order = (asked, unused) -> isCut(cuts, asked) ? 0 : 1;
+    private static Set<Address> directionAwareSet(NodeCuts cuts, Address self) {
+        Comparator<Address> order = (peer, unused) -> isCut(cuts, peer) ? 0 : 1;
         return TreeSet$.MODULE$
                 .<Address>empty(Ordering$.MODULE$.comparatorToOrdering(order))
                 .incl(self);
     }
 
     private static boolean isCut(NodeCuts cuts, Address peer) {
-        List<String> addresses = isAskedInbound() ? cuts.inbound() : cuts.outbound();
+        List<String> addresses = isCalledFromInboundStage() ? cuts.inbound() : cuts.outbound();
         return addresses.contains(peer.hostPort().substring(peer.hostPort().indexOf('@') + 1));
     }
 
-    private static boolean isAskedInbound() {
-        return STACK.walk(frames -> frames.limit(MOST_FRAMES)
-                .map(StackWalker.StackFrame::getClassName)
-                .filter(name -> name.startsWith(INBOUND_STAGE) || name.startsWith(OUTBOUND_STAGE))
-                .findFirst()
-                .map(name -> name.startsWith(INBOUND_STAGE))
-                .orElseThrow(() -> new IllegalStateException("this release of Pekko asks from elsewhere")));
+    private static boolean isCalledFromInboundStage() {
+        return STACK_WALKER.walk(
+                frames -> frames.limit(MAX_STACK_FRAMES)
+                        .map(StackWalker.StackFrame::getClassName)
+                        .filter(name -> name.startsWith(INBOUND_STAGE) || name.startsWith(OUTBOUND_STAGE))
+                        .findFirst()
+                        .map(name -> name.startsWith(INBOUND_STAGE))
+                        .orElseThrow(
+                                () -> new IllegalStateException(
+                                        "Unsupported Pekko version: the blackhole check was not called from a known Artery test stage")));
     }
 }

@@ -26,7 +26,7 @@ public final class FilterExtension extends AbstractExtensionId<Extension> implem
     public Extension createExtension(ExtendedActorSystem system) {
         var config = system.settings().config();
         if (config.hasPath(TEST_MODE) && config.getBoolean(TEST_MODE)) {
-            ArteryFilter.hold(system, new NodeCuts(config.getStringList(OUTBOUND), config.getStringList(INBOUND)));
+            ArteryFilter.applyCuts(system, new NodeCuts(config.getStringList(OUTBOUND), config.getStringList(INBOUND)));
         }
         return new Extension() {};
     }

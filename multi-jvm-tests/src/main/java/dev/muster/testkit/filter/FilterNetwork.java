@@ -39,12 +39,13 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * </ul>
  *
  * <p>Only {@link #set} talks to nodes; what a node that is not running is to drop it learns at its start, by
- * {@link #overrides}.
+ * {@link #configOverrides}.
  */
 public final class FilterNetwork implements FaultyNetwork {
     private static final String LOOPBACK = "127.0.0.1";
-    private static final String REASON = "nodes that filter see messages, not packets: they can only drop all of them";
-    private static final Set<FaultKind> CANNOT = EnumSet.of(
+    private static final String UNSUPPORTED_REASON =
+            "filters in the nodes see messages, not packets, and can only drop all of them";
+    private static final Set<FaultKind> UNSUPPORTED_KINDS = EnumSet.of(
             FaultKind.LOSS,
             FaultKind.DUPLICATION,
             FaultKind.REPLAY,
@@ -66,7 +67,7 @@ public final class FilterNetwork implements FaultyNetwork {
     @FunctionalInterface
     public interface NodeCalls {
         /** Runs {@code action} on the running node of that name, and returns when it is done; throws what prevents that. */
-        void run(String node, RemoteAction<Node> action);
+        void runOnNode(String node, RemoteAction<Node> action);
     }
 
     /**
@@ -87,7 +88,7 @@ public final class FilterNetwork implements FaultyNetwork {
 
     @Override
     public Optional<String> cannot(FaultKind kind) {
-        return CANNOT.contains(kind) ? Optional.of(REASON) : Optional.empty();
+        return UNSUPPORTED_KINDS.contains(kind) ? Optional.of(UNSUPPORTED_REASON) : Optional.empty();
     }
 
     @Override
@@ -102,12 +103,12 @@ public final class FilterNetwork implements FaultyNetwork {
      * The configuration a node needs at each start, as keys and values of system properties: it holds the cuts that are in
      * force now.
      */
-    public synchronized Map<String, String> overrides(String name) {
-        NodeCuts held = NodeCuts.of(name, cuts, attachments);
+    public synchronized Map<String, String> configOverrides(String name) {
+        NodeCuts nodeCuts = NodeCuts.forNode(name, cuts, attachments);
         Map<String, String> overrides = new TreeMap<>();
         overrides.put(FilterExtension.TEST_MODE, "on");
-        putList(overrides, FilterExtension.OUTBOUND, held.outbound());
-        putList(overrides, FilterExtension.INBOUND, held.inbound());
+        putList(overrides, FilterExtension.OUTBOUND, nodeCuts.outbound());
+        putList(overrides, FilterExtension.INBOUND, nodeCuts.inbound());
         return overrides;
     }
 
@@ -119,14 +120,14 @@ public final class FilterNetwork implements FaultyNetwork {
     }
 
     /** The node runs now: it is told what holds now, and of each change. */
-    public synchronized void started(String name) {
-        NodeCuts held = NodeCuts.of(name, cuts, attachments);
+    public synchronized void onNodeStarted(String name) {
+        NodeCuts nodeCuts = NodeCuts.forNode(name, cuts, attachments);
         running.add(name);
-        tell(name, held);
+        sendCuts(name, nodeCuts);
     }
 
     /** The node runs no more: it is told nothing. */
-    public synchronized void stopped(String name) {
+    public synchronized void onNodeStopped(String name) {
         running.remove(name);
     }
 
@@ -134,7 +135,7 @@ public final class FilterNetwork implements FaultyNetwork {
     public synchronized void set(Direction direction, LinkState state) {
         requireAttached(direction);
         if (!state.faults().equals(LinkFaults.NONE)) {
-            throw new UnsupportedOperationException("nothing but cuts in mode FILTER, because " + REASON);
+            throw new UnsupportedOperationException("mode FILTER supports only cuts, because " + UNSUPPORTED_REASON);
         }
         boolean hasChanged = state.isCut() ? cuts.add(direction) : cuts.remove(direction);
         if (hasChanged) {
@@ -143,15 +144,15 @@ public final class FilterNetwork implements FaultyNetwork {
         }
         for (String name : List.of(direction.from(), direction.to())) {
             if (running.contains(name) && outdated.contains(name)) {
-                tell(name, NodeCuts.of(name, cuts, attachments));
+                sendCuts(name, NodeCuts.forNode(name, cuts, attachments));
             }
         }
     }
 
-    private void tell(String name, NodeCuts held) {
-        calls.run(name, node -> {
+    private void sendCuts(String name, NodeCuts nodeCuts) {
+        calls.runOnNode(name, node -> {
             if (Adapter.toClassic(node.system()) instanceof ExtendedActorSystem system) {
-                ArteryFilter.hold(system, held);
+                ArteryFilter.applyCuts(system, nodeCuts);
             }
         });
         outdated.remove(name);
@@ -159,8 +160,8 @@ public final class FilterNetwork implements FaultyNetwork {
 
     /** Always refused: {@link #cannot}. */
     @Override
-    public void reset(String one, String other) {
-        throw new UnsupportedOperationException("no reset in mode FILTER, because " + REASON);
+    public void reset(String first, String second) {
+        throw new UnsupportedOperationException("mode FILTER cannot reset connections, because " + UNSUPPORTED_REASON);
     }
 
     private void requireAttached(Direction direction) {
@@ -176,8 +177,8 @@ public final class FilterNetwork implements FaultyNetwork {
     public synchronized String describe() {
         List<String> lines = new ArrayList<>();
         lines.add("filter in the nodes, cut: " + (cuts.isEmpty() ? "nothing" : cuts));
-        attachments.forEach((name, at) ->
-                lines.add(name + " at " + at.address() + (running.contains(name) ? "" : ", not running")));
+        attachments.forEach((name, attachment) ->
+                lines.add(name + " at " + attachment.address() + (running.contains(name) ? "" : ", not running")));
         return String.join("\n", lines);
     }
 

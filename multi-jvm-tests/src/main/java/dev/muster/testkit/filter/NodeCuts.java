@@ -23,20 +23,20 @@ record NodeCuts(List<String> outbound, List<String> inbound) implements Serializ
     }
 
     /** What {@code cuts} mean for the node {@code name}. */
-    static NodeCuts of(String name, Collection<Direction> cuts, Map<String, Attachment> attachments) {
+    static NodeCuts forNode(String name, Collection<Direction> cuts, Map<String, Attachment> attachments) {
         List<String> outbound = new ArrayList<>();
         List<String> inbound = new ArrayList<>();
         for (Direction cut : cuts) {
             if (cut.from().equals(name)) {
-                outbound.add(address(cut.to(), attachments));
+                outbound.add(addressOf(cut.to(), attachments));
             } else if (cut.to().equals(name)) {
-                inbound.add(address(cut.from(), attachments));
+                inbound.add(addressOf(cut.from(), attachments));
             }
         }
         return new NodeCuts(outbound, inbound);
     }
 
-    private static String address(String name, Map<String, Attachment> attachments) {
+    private static String addressOf(String name, Map<String, Attachment> attachments) {
         Attachment attachment = attachments.get(name);
         if (attachment == null) {
             throw new IllegalArgumentException("name must be one of " + attachments.keySet() + ", was " + name);

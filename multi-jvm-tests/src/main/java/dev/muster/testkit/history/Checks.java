@@ -35,30 +35,30 @@ public final class Checks {
 
     /** At most one incarnation of an entity is live, or a fence refuses the effects of the older ones. */
     public static Verdict singleInstance(Transcript transcript) {
-        return judge(transcript, "single instance", () -> SingleInstance.check(transcript));
+        return checkIfComplete(transcript, "single instance", () -> SingleInstanceChecker.check(transcript));
     }
 
     /** What was acknowledged to be in a set or a register is seen by later reads (Jepsen's {@code set-full}). */
     public static Verdict noLostWrite(Transcript transcript, Expectations expected) {
-        return judge(
+        return checkIfComplete(
                 transcript,
                 "no lost acknowledged write",
-                () -> LostWrites.check(transcript, expected.sets(), expected.registers()));
+                () -> LostWriteChecker.check(transcript, expected.sets(), expected.registers()));
     }
 
     /** The messages of each sender arrive in order, and gaps are failures that the sender knows of. */
     public static Verdict orderPerSender(Transcript transcript, Delivery delivery) {
-        return judge(transcript, "order per sender", () -> SenderOrder.check(transcript, delivery));
+        return checkIfComplete(transcript, "order per sender", () -> SenderOrderChecker.check(transcript, delivery));
     }
 
     /** Reads of counters are possible sums (Jepsen's {@code counter}, Maelstrom's {@code pn-counter}). */
     public static Verdict counterRange(Transcript transcript, Consistency consistency) {
-        return judge(transcript, "counter range", () -> CounterRange.check(transcript, consistency));
+        return checkIfComplete(transcript, "counter range", () -> CounterRangeChecker.check(transcript, consistency));
     }
 
     /** Elements come by adds and go by removes that may have seen them: observed-remove sets, and plain ones. */
     public static Verdict sets(Transcript transcript, Consistency consistency) {
-        return judge(transcript, "set", () -> SetReads.check(transcript, consistency));
+        return checkIfComplete(transcript, "set", () -> SetReadChecker.check(transcript, consistency));
     }
 
     /**
@@ -67,8 +67,9 @@ public final class Checks {
      * @param maxStates how many states the search may remember per register, 1 or more; at the bound the verdict is unknown
      */
     public static Verdict registers(Transcript transcript, int maxStates) {
-        requireStates(maxStates);
-        return judge(transcript, "register", () -> Linearizability.registers(transcript, maxStates));
+        requirePositiveMaxStates(maxStates);
+        return checkIfComplete(
+                transcript, "register", () -> LinearizabilityChecker.checkRegisters(transcript, maxStates));
     }
 
     /**
@@ -78,19 +79,20 @@ public final class Checks {
      * @param maxStates how many states the search may remember per object, 1 or more; at the bound the verdict is unknown
      */
     public static Verdict linearizable(Transcript transcript, int maxStates) {
-        requireStates(maxStates);
-        return judge(transcript, "linearizable", () -> Linearizability.all(transcript, maxStates));
+        requirePositiveMaxStates(maxStates);
+        return checkIfComplete(
+                transcript, "linearizable", () -> LinearizabilityChecker.checkAllObjects(transcript, maxStates));
     }
 
-    private static void requireStates(int maxStates) {
+    private static void requirePositiveMaxStates(int maxStates) {
         if (maxStates < 1) {
             throw new IllegalArgumentException("maxStates must be 1 or more, was " + maxStates);
         }
     }
 
-    private static Verdict judge(Transcript transcript, String check, Supplier<Verdict> verdict) {
+    private static Verdict checkIfComplete(Transcript transcript, String checkName, Supplier<Verdict> checker) {
         return transcript.extent() == Extent.TRUNCATED
-                ? new Verdict.Unknown(check, "the history is truncated, and a part of one proves nothing")
-                : verdict.get();
+                ? new Verdict.Unknown(checkName, "the history is truncated, and a partial history proves nothing")
+                : checker.get();
     }
 }

@@ -20,7 +20,7 @@ public enum Consistency {
     EVENTUAL;
 
     /** Whether {@code later} has to see what {@code earlier} did, given the sorted instants at which replicas settled. */
-    boolean mustSee(Call earlier, Call later, List<Long> settledNanos) {
+    boolean mustSee(RecordedCall earlier, RecordedCall later, List<Long> settledNanos) {
         if (!earlier.isOk() || earlier.endedNanos() >= later.invokedNanos()) {
             return false;
         }
@@ -28,12 +28,12 @@ public enum Consistency {
             case LINEARIZABLE -> true;
             case SESSION ->
                 earlier.client().equals(later.client())
-                        || settledBetween(earlier.endedNanos(), later.invokedNanos(), settledNanos);
-            case EVENTUAL -> settledBetween(earlier.endedNanos(), later.invokedNanos(), settledNanos);
+                        || hasSettledBetween(earlier.endedNanos(), later.invokedNanos(), settledNanos);
+            case EVENTUAL -> hasSettledBetween(earlier.endedNanos(), later.invokedNanos(), settledNanos);
         };
     }
 
-    private static boolean settledBetween(long fromNanos, long toNanos, List<Long> settledNanos) {
+    private static boolean hasSettledBetween(long fromNanos, long toNanos, List<Long> settledNanos) {
         int found = Collections.binarySearch(settledNanos, fromNanos);
         int first = found >= 0 ? found : -found - 1;
         return first < settledNanos.size() && settledNanos.get(first) <= toNanos;

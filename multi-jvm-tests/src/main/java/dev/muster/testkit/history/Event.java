@@ -19,7 +19,7 @@ public sealed interface Event extends Serializable {
      */
     record Invoked(long atNanos, long number, String client, Operation operation) implements Event {
         public Invoked {
-            Bounds.name("client", client);
+            HistoryLimits.requireName("client", client);
         }
     }
 
@@ -42,25 +42,25 @@ public sealed interface Event extends Serializable {
             String incarnation,
             @Nullable Long epoch) implements Observation {
         public Activated {
-            Bounds.name("node", node);
-            Bounds.name("entity", entity);
-            Bounds.name("incarnation", incarnation);
+            HistoryLimits.requireName("node", node);
+            HistoryLimits.requireName("entity", entity);
+            HistoryLimits.requireName("incarnation", incarnation);
         }
     }
 
     /** An incarnation has stopped: passivated, handed off or fenced. */
     record Deactivated(long atNanos, String node, String entity, String incarnation) implements Observation {
         public Deactivated {
-            Bounds.name("node", node);
-            Bounds.name("entity", entity);
-            Bounds.name("incarnation", incarnation);
+            HistoryLimits.requireName("node", node);
+            HistoryLimits.requireName("entity", entity);
+            HistoryLimits.requireName("incarnation", incarnation);
         }
     }
 
     /** A process is gone, and with it every incarnation that was live on it. */
     record NodeEnded(long atNanos, String node) implements Observation {
         public NodeEnded {
-            Bounds.name("node", node);
+            HistoryLimits.requireName("node", node);
         }
     }
 
@@ -73,8 +73,8 @@ public sealed interface Event extends Serializable {
     record Effect(long fromNanos, long atNanos, String entity, String incarnation, Acceptance acceptance)
             implements Observation {
         public Effect {
-            Bounds.name("entity", entity);
-            Bounds.name("incarnation", incarnation);
+            HistoryLimits.requireName("entity", entity);
+            HistoryLimits.requireName("incarnation", incarnation);
             if (atNanos < fromNanos) {
                 throw new IllegalArgumentException(
                         "atNanos must be at least fromNanos " + fromNanos + ", was " + atNanos);
@@ -89,8 +89,8 @@ public sealed interface Event extends Serializable {
      */
     record Delivered(long atNanos, String receiver, String sender, long sequence) implements Observation {
         public Delivered {
-            Bounds.name("receiver", receiver);
-            Bounds.name("sender", sender);
+            HistoryLimits.requireName("receiver", receiver);
+            HistoryLimits.requireName("sender", sender);
         }
     }
 

@@ -23,15 +23,15 @@ public record Expectations(
 
     /** Everything linearizable, no message twice: entities with one owner. */
     public static Expectations strict() {
-        return all(Consistency.LINEARIZABLE);
+        return uniform(Consistency.LINEARIZABLE);
     }
 
     /** Everything eventually consistent, no message twice: replicated data, read by clients that go anywhere. */
     public static Expectations eventual() {
-        return all(Consistency.EVENTUAL);
+        return uniform(Consistency.EVENTUAL);
     }
 
-    private static Expectations all(Consistency consistency) {
+    private static Expectations uniform(Consistency consistency) {
         return new Expectations(consistency, consistency, consistency, Delivery.AT_MOST_ONCE, DEFAULT_MAX_STATES);
     }
 
@@ -51,8 +51,8 @@ public record Expectations(
     }
 
     /** A copy with another promise of messages. */
-    public Expectations withDelivery(Delivery promise) {
-        return new Expectations(counters, sets, registers, promise, maxStates);
+    public Expectations withDelivery(Delivery guarantee) {
+        return new Expectations(counters, sets, registers, guarantee, maxStates);
     }
 
     /** A copy with another bound of the search. */

@@ -6,59 +6,62 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects what one check finds, and makes its verdict: violated if anything is, else unknown if anything is. */
 final class Findings {
-    private static final int SHOWN = 10;
+    private static final int MAX_REPORTED_VIOLATIONS = 10;
 
-    private final String check;
+    private final String checkName;
     private final List<String> violations = new ArrayList<>();
     private final List<String> remarks = new ArrayList<>();
-    private int violated;
-    private @Nullable String undecided;
+    private int violationCount;
+    private @Nullable String inconclusiveReason;
 
-    Findings(String check) {
-        this.check = check;
+    Findings(String checkName) {
+        this.checkName = checkName;
     }
 
-    void violation(String evidence) {
-        violated++;
-        if (violations.size() < SHOWN) {
+    void addViolation(String evidence) {
+        violationCount++;
+        if (violations.size() < MAX_REPORTED_VIOLATIONS) {
             violations.add(evidence);
         }
     }
 
     /** The first reason is kept. */
-    void undecided(String reason) {
-        if (undecided == null) {
-            undecided = reason;
+    void markInconclusive(String reason) {
+        if (inconclusiveReason == null) {
+            inconclusiveReason = reason;
         }
     }
 
     /** As long as no answer shows the state of an object, every history of it is possible. */
-    void requireRead(String object, List<Call> calls) {
-        List<Call> acknowledged = calls.stream().filter(Call::isOk).toList();
+    void markInconclusiveIfNeverRead(String object, List<RecordedCall> calls) {
+        List<RecordedCall> acknowledged =
+                calls.stream().filter(RecordedCall::isOk).toList();
         if (!acknowledged.isEmpty() && acknowledged.stream().allMatch(call -> call.result() instanceof Result.Done)) {
-            undecided("no read of " + object + ", so that nothing is proven about what was done to it");
+            markInconclusive("no read of " + object + ", so its updates cannot be verified");
         }
     }
 
-    void remark(String remark) {
+    void addRemark(String remark) {
         remarks.add(remark);
     }
 
     /** A remark, unless the number is none. */
-    void count(int number, String what) {
-        if (number > 0) {
-            remark(number + " " + what);
+    void addRemarkIfPositive(int count, String description) {
+        if (count > 0) {
+            addRemark(count + " " + description);
         }
     }
 
-    Verdict verdict() {
-        if (violated > 0) {
+    Verdict toVerdict() {
+        if (violationCount > 0) {
             List<String> evidence = new ArrayList<>(violations);
-            if (violated > SHOWN) {
-                evidence.add("and " + (violated - SHOWN) + " more");
+            if (violationCount > MAX_REPORTED_VIOLATIONS) {
+                evidence.add("and " + (violationCount - MAX_REPORTED_VIOLATIONS) + " more");
             }
-            return new Verdict.Violation(check, evidence);
+            return new Verdict.Violation(checkName, evidence);
         }
-        return undecided == null ? new Verdict.Valid(check, remarks) : new Verdict.Unknown(check, undecided);
+        return inconclusiveReason == null
+                ? new Verdict.Valid(checkName, remarks)
+                : new Verdict.Unknown(checkName, inconclusiveReason);
     }
 }

@@ -24,15 +24,15 @@ public final class History {
     /** About 100 MB when full. */
     public static final int DEFAULT_CAPACITY = 1_000_000;
 
-    private static final int GREATEST_CAPACITY = 1 << 24;
+    private static final int MAX_CAPACITY = 1 << 24;
 
     private final LongSupplier nanoClock;
     private final int capacity;
     private final List<Event> events = new ArrayList<>();
-    private final Map<Long, Event.Invoked> open = new HashMap<>();
-    private final Map<String, Long> busy = new HashMap<>();
-    private int cells;
-    private long numbers;
+    private final Map<Long, Event.Invoked> openByNumber = new HashMap<>();
+    private final Map<String, Long> openNumberByClient = new HashMap<>();
+    private int usedCells;
+    private long lastNumber;
     private Extent extent = Extent.COMPLETE;
 
     /**
@@ -51,7 +51,7 @@ public final class History {
      * @param capacity 1 to 2^24 cells
      */
     public History(LongSupplier nanoClock, int capacity) {
-        if (capacity < 1 || capacity > GREATEST_CAPACITY) {
+        if (capacity < 1 || capacity > MAX_CAPACITY) {
             throw new IllegalArgumentException("capacity must be 1 to 2^24 cells, was " + capacity);
         }
         this.nanoClock = nanoClock;
@@ -82,13 +82,13 @@ public final class History {
         try {
             value = call.call();
         } catch (Exception failure) {
-            end(number, outcome(failure, hadNoEffect));
+            end(number, classifyFailure(failure, hadNoEffect));
             throw failure;
         } catch (Error failure) {
             info(number, failure.toString());
             throw failure;
         }
-        ok(number, answer(number, operation, value));
+        ok(number, toResult(number, operation, value));
         return value;
     }
 
@@ -106,14 +106,14 @@ public final class History {
             value = call.call();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            return end(number, outcome(interrupted, hadNoEffect));
+            return end(number, classifyFailure(interrupted, hadNoEffect));
         } catch (Exception failure) {
-            return end(number, outcome(failure, hadNoEffect));
+            return end(number, classifyFailure(failure, hadNoEffect));
         } catch (Error failure) {
             info(number, failure.toString());
             throw failure;
         }
-        return end(number, new Outcome.Ok(answer(number, operation, value)));
+        return end(number, new Outcome.Ok(toResult(number, operation, value)));
     }
 
     /**
@@ -123,17 +123,17 @@ public final class History {
      * @throws IllegalStateException if an operation of the client has not ended, or the history is full
      */
     public synchronized long invoke(String client, Operation operation) {
-        Long running = busy.get(client);
+        Long running = openNumberByClient.get(client);
         if (running != null) {
-            throw new IllegalStateException(
-                    "client " + client + " must do one thing at a time, was busy with " + open.get(running));
+            throw new IllegalStateException("client " + client + " must run one operation at a time, was busy with "
+                    + openByNumber.get(running));
         }
-        Event.Invoked invoked = new Event.Invoked(nanoClock.getAsLong(), numbers + 1, client, operation);
+        Event.Invoked invoked = new Event.Invoked(nanoClock.getAsLong(), lastNumber + 1, client, operation);
         append(invoked, 1);
-        numbers++;
-        open.put(numbers, invoked);
-        busy.put(client, numbers);
-        return numbers;
+        lastNumber++;
+        openByNumber.put(lastNumber, invoked);
+        openNumberByClient.put(client, lastNumber);
+        return lastNumber;
     }
 
     /**
@@ -150,8 +150,8 @@ public final class History {
      *
      * @throws IllegalArgumentException if it is not open
      */
-    public void fail(long number, String why) {
-        end(number, new Outcome.Failed(why));
+    public void fail(long number, String reason) {
+        end(number, new Outcome.Failed(reason));
     }
 
     /**
@@ -159,8 +159,8 @@ public final class History {
      *
      * @throws IllegalArgumentException if it is not open
      */
-    public void info(long number, String why) {
-        end(number, new Outcome.Unknown(why));
+    public void info(long number, String reason) {
+        end(number, new Outcome.Unknown(reason));
     }
 
     /**
@@ -191,49 +191,49 @@ public final class History {
         return new Transcript(events, extent);
     }
 
-    private Result answer(long number, Operation operation, @Nullable Object value) {
+    private Result toResult(long number, Operation operation, @Nullable Object value) {
         try {
             return operation.answer(value);
-        } catch (IllegalArgumentException refused) {
-            info(number, refused.toString());
-            throw refused;
+        } catch (IllegalArgumentException rejected) {
+            info(number, rejected.toString());
+            throw rejected;
         }
     }
 
-    private static Outcome outcome(Exception failure, Predicate<? super Exception> hadNoEffect) {
+    private static Outcome classifyFailure(Exception failure, Predicate<? super Exception> hadNoEffect) {
         return hadNoEffect.test(failure)
                 ? new Outcome.Failed(failure.toString())
                 : new Outcome.Unknown(failure.toString());
     }
 
     private synchronized Outcome end(long number, Outcome outcome) {
-        Event.Invoked start = open.get(number);
+        Event.Invoked start = openByNumber.get(number);
         if (start == null) {
             throw new IllegalArgumentException("number must be that of an open operation, was " + number);
         }
         if (outcome instanceof Outcome.Ok ok && !start.operation().isAnsweredBy(ok.result())) {
-            throw new IllegalArgumentException("result must answer " + start.operation() + ", was " + ok.result());
+            throw new IllegalArgumentException("result must match " + start.operation() + ", was " + ok.result());
         }
-        open.remove(number);
-        busy.remove(start.client());
-        append(new Event.Ended(nanoClock.getAsLong(), number, outcome), cells(outcome));
+        openByNumber.remove(number);
+        openNumberByClient.remove(start.client());
+        append(new Event.Ended(nanoClock.getAsLong(), number, outcome), cellsNeededFor(outcome));
         return outcome;
     }
 
-    private static int cells(Outcome outcome) {
+    private static int cellsNeededFor(Outcome outcome) {
         return outcome instanceof Outcome.Ok ok && ok.result() instanceof Result.Elements read
                 ? 1 + read.elements().size()
                 : 1;
     }
 
-    private void append(Event event, int needed) {
-        if (extent == Extent.TRUNCATED || needed > capacity - cells) {
+    private void append(Event event, int neededCells) {
+        if (extent == Extent.TRUNCATED || neededCells > capacity - usedCells) {
             extent = Extent.TRUNCATED;
             throw new IllegalStateException("the history must have at most " + capacity
-                    + " cells (events, and elements of sets that were read); "
-                    + "what came after proves nothing: record fewer operations, or give it a greater capacity");
+                    + " cells (events, and elements of sets that were read) and is now truncated: record fewer "
+                    + "operations, or increase its capacity");
         }
-        cells += needed;
+        usedCells += neededCells;
         events.add(event);
     }
 }

@@ -45,8 +45,8 @@ public sealed interface Operation extends Serializable {
      */
     record CounterAdd(String key, long delta) implements Operation {
         public CounterAdd {
-            Bounds.name("key", key);
-            if (delta > Bounds.GREATEST_DELTA || delta < -Bounds.GREATEST_DELTA) {
+            HistoryLimits.requireName("key", key);
+            if (delta > HistoryLimits.MAX_DELTA || delta < -HistoryLimits.MAX_DELTA) {
                 throw new IllegalArgumentException("delta must be -2^32 to 2^32, was " + delta);
             }
         }
@@ -60,7 +60,7 @@ public sealed interface Operation extends Serializable {
     /** Reads a counter. */
     record CounterRead(String key) implements Operation {
         public CounterRead {
-            Bounds.name("key", key);
+            HistoryLimits.requireName("key", key);
         }
 
         @Override
@@ -73,7 +73,7 @@ public sealed interface Operation extends Serializable {
             if (value instanceof Number number) {
                 return new Result.Count(number.longValue());
             }
-            throw mismatch(this, "a number", value);
+            throw wrongResultType(this, "a number", value);
         }
 
         @Override
@@ -85,8 +85,8 @@ public sealed interface Operation extends Serializable {
     /** Adds an element to a set. */
     record SetAdd(String key, String element) implements Operation {
         public SetAdd {
-            Bounds.name("key", key);
-            Bounds.value("element", element);
+            HistoryLimits.requireName("key", key);
+            HistoryLimits.requireValue("element", element);
         }
 
         @Override
@@ -98,8 +98,8 @@ public sealed interface Operation extends Serializable {
     /** Removes an element from a set: of an observed-remove set, the adds that the replica has seen. */
     record SetRemove(String key, String element) implements Operation {
         public SetRemove {
-            Bounds.name("key", key);
-            Bounds.value("element", element);
+            HistoryLimits.requireName("key", key);
+            HistoryLimits.requireValue("element", element);
         }
 
         @Override
@@ -111,7 +111,7 @@ public sealed interface Operation extends Serializable {
     /** Reads all of a set. */
     record SetRead(String key) implements Operation {
         public SetRead {
-            Bounds.name("key", key);
+            HistoryLimits.requireName("key", key);
         }
 
         @Override
@@ -126,7 +126,7 @@ public sealed interface Operation extends Serializable {
                 elements.forEach(element -> names.add(String.valueOf(element)));
                 return new Result.Elements(names);
             }
-            throw mismatch(this, "a collection", value);
+            throw wrongResultType(this, "a collection", value);
         }
 
         @Override
@@ -138,8 +138,8 @@ public sealed interface Operation extends Serializable {
     /** Writes a register. */
     record RegisterWrite(String key, String value) implements Operation {
         public RegisterWrite {
-            Bounds.name("key", key);
-            Bounds.value("value", value);
+            HistoryLimits.requireName("key", key);
+            HistoryLimits.requireValue("value", value);
         }
 
         @Override
@@ -151,7 +151,7 @@ public sealed interface Operation extends Serializable {
     /** Reads a register. */
     record RegisterRead(String key) implements Operation {
         public RegisterRead {
-            Bounds.name("key", key);
+            HistoryLimits.requireName("key", key);
         }
 
         @Override
@@ -161,8 +161,8 @@ public sealed interface Operation extends Serializable {
 
         @Override
         public Result answer(@Nullable Object value) {
-            Object held = value instanceof Optional<?> optional ? optional.orElse(null) : value;
-            return new Result.Value(held == null ? null : held.toString());
+            Object unwrapped = value instanceof Optional<?> optional ? optional.orElse(null) : value;
+            return new Result.Value(unwrapped == null ? null : unwrapped.toString());
         }
 
         @Override
@@ -178,9 +178,9 @@ public sealed interface Operation extends Serializable {
      */
     record CompareAndSet(String key, @Nullable String expected, String next) implements Operation {
         public CompareAndSet {
-            Bounds.name("key", key);
-            Bounds.value("expected", expected == null ? "" : expected);
-            Bounds.value("next", next);
+            HistoryLimits.requireName("key", key);
+            HistoryLimits.requireValue("expected", expected == null ? "" : expected);
+            HistoryLimits.requireValue("next", next);
         }
 
         @Override
@@ -193,7 +193,7 @@ public sealed interface Operation extends Serializable {
             if (value instanceof Boolean swapped) {
                 return swapped ? new Result.Swapped() : new Result.Mismatch();
             }
-            throw mismatch(this, "a boolean", value);
+            throw wrongResultType(this, "a boolean", value);
         }
 
         @Override
@@ -209,8 +209,8 @@ public sealed interface Operation extends Serializable {
      */
     record Send(String sender, String receiver, long sequence) implements Operation {
         public Send {
-            Bounds.name("sender", sender);
-            Bounds.name("receiver", receiver);
+            HistoryLimits.requireName("sender", sender);
+            HistoryLimits.requireName("receiver", receiver);
         }
 
         @Override
@@ -224,8 +224,10 @@ public sealed interface Operation extends Serializable {
         }
     }
 
-    private static IllegalArgumentException mismatch(Operation operation, String wanted, @Nullable Object value) {
-        return new IllegalArgumentException("the answer to " + String.join(" ", operation.words()) + " must be "
-                + wanted + ", was " + (value == null ? "null" : value.getClass().getName()));
+    private static IllegalArgumentException wrongResultType(
+            Operation operation, String expectedType, @Nullable Object value) {
+        return new IllegalArgumentException(
+                "the result of " + String.join(" ", operation.words()) + " must be " + expectedType + ", was "
+                        + (value == null ? "null" : value.getClass().getName()));
     }
 }

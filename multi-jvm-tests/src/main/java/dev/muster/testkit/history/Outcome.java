@@ -24,7 +24,7 @@ public sealed interface Outcome extends Serializable {
      */
     record Failed(String why) implements Outcome {
         public Failed {
-            why = Bounds.reason(why);
+            why = HistoryLimits.truncateReason(why);
         }
 
         @Override
@@ -40,7 +40,7 @@ public sealed interface Outcome extends Serializable {
      */
     record Unknown(String why) implements Outcome {
         public Unknown {
-            why = Bounds.reason(why);
+            why = HistoryLimits.truncateReason(why);
         }
 
         @Override

@@ -37,7 +37,7 @@ public sealed interface Result extends Serializable {
      */
     record Elements(SortedSet<String> elements) implements Result {
         public Elements {
-            elements.forEach(element -> Bounds.value("element", element));
+            elements.forEach(element -> HistoryLimits.requireValue("element", element));
             elements = Collections.unmodifiableSortedSet(new TreeSet<>(elements));
         }
 
@@ -57,7 +57,7 @@ public sealed interface Result extends Serializable {
      */
     record Value(@Nullable String value) implements Result {
         public Value {
-            Bounds.value("value", value == null ? "" : value);
+            HistoryLimits.requireValue("value", value == null ? "" : value);
         }
 
         @Override

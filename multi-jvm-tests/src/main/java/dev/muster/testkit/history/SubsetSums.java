@@ -10,9 +10,9 @@ import java.util.TreeSet;
  * sums that are kept, beyond which only the range from all negative to all positive deltas is known.
  */
 final class SubsetSums {
-    private static final int MOST = 20_000;
+    private static final int MAX_SUMS = 20_000;
 
-    enum Reach {
+    enum Reachability {
         REACHABLE,
         UNREACHABLE,
         /** Within the range, and there are too many sums to tell. */
@@ -21,45 +21,45 @@ final class SubsetSums {
 
     private SubsetSums() {}
 
-    static Reach reach(List<Long> deltas, long target) {
-        long least = deltas.stream()
+    static Reachability reachability(List<Long> deltas, long target) {
+        long min = deltas.stream()
                 .filter(delta -> delta < 0)
                 .mapToLong(Long::longValue)
                 .sum();
-        long greatest = deltas.stream()
+        long max = deltas.stream()
                 .filter(delta -> delta > 0)
                 .mapToLong(Long::longValue)
                 .sum();
-        if (target < least || target > greatest) {
-            return Reach.UNREACHABLE;
+        if (target < min || target > max) {
+            return Reachability.UNREACHABLE;
         }
         Map<Long, Integer> counts = new TreeMap<>();
         deltas.stream().filter(delta -> delta != 0).forEach(delta -> counts.merge(delta, 1, Integer::sum));
         if (counts.isEmpty()) {
-            return Reach.REACHABLE;
+            return Reachability.REACHABLE;
         }
         // In range and of one sign, so a multiple is one of at most as many as there are.
         if (counts.size() == 1) {
-            return target % counts.keySet().iterator().next() == 0 ? Reach.REACHABLE : Reach.UNREACHABLE;
+            return target % counts.keySet().iterator().next() == 0 ? Reachability.REACHABLE : Reachability.UNREACHABLE;
         }
         return search(counts, target);
     }
 
-    private static Reach search(Map<Long, Integer> counts, long target) {
+    private static Reachability search(Map<Long, Integer> counts, long target) {
         TreeSet<Long> sums = new TreeSet<>();
         sums.add(0L);
         for (Map.Entry<Long, Integer> group : counts.entrySet()) {
-            TreeSet<Long> more = new TreeSet<>();
+            TreeSet<Long> nextSums = new TreeSet<>();
             for (long sum : sums) {
                 for (int times = 0; times <= group.getValue(); times++) {
-                    more.add(sum + times * group.getKey());
+                    nextSums.add(sum + times * group.getKey());
                 }
-                if (more.size() > MOST) {
-                    return Reach.IN_RANGE;
+                if (nextSums.size() > MAX_SUMS) {
+                    return Reachability.IN_RANGE;
                 }
             }
-            sums = more;
+            sums = nextSums;
         }
-        return sums.contains(target) ? Reach.REACHABLE : Reach.UNREACHABLE;
+        return sums.contains(target) ? Reachability.REACHABLE : Reachability.UNREACHABLE;
     }
 }

@@ -28,7 +28,7 @@ public record Transcript(List<Event> events, Extent extent) {
 
     /** One line per event, each ended by a line feed, between a first line with the version and a last with the count. */
     public String text() {
-        return TextForm.write(this);
+        return TranscriptFormat.format(this);
     }
 
     /**
@@ -37,17 +37,17 @@ public record Transcript(List<Event> events, Extent extent) {
      * @throws IllegalArgumentException if the text is not a history's; the message has the line
      */
     public static Transcript parse(String text) {
-        return TextForm.read(text);
+        return TranscriptFormat.parse(text);
     }
 
     /**
      * The part that concerns some objects: operations by key, activations and effects by entity, deliveries by receiver.
      */
-    public Transcript only(Predicate<String> key) {
+    public Transcript only(Predicate<String> keyFilter) {
         Set<Long> numbers = new HashSet<>();
         List<Event> kept = new ArrayList<>();
         for (Event event : events) {
-            if (concerns(event, key, numbers)) {
+            if (isSelected(event, keyFilter, numbers)) {
                 kept.add(event);
             }
         }
@@ -55,39 +55,39 @@ public record Transcript(List<Event> events, Extent extent) {
     }
 
     /** Every operation, by the order in which they were started. */
-    List<Call> calls() {
-        Map<Long, Call> calls = new LinkedHashMap<>();
+    List<RecordedCall> calls() {
+        Map<Long, RecordedCall> calls = new LinkedHashMap<>();
         for (Event event : events) {
             if (event instanceof Event.Invoked invoked) {
-                calls.put(invoked.number(), open(invoked));
+                calls.put(invoked.number(), toOpenCall(invoked));
             } else if (event instanceof Event.Ended ended) {
-                calls.computeIfPresent(ended.number(), (number, call) -> end(call, ended));
+                calls.computeIfPresent(ended.number(), (number, call) -> completeCall(call, ended));
             }
         }
         return List.copyOf(calls.values());
     }
 
-    Map<String, List<Call>> callsByRegister() {
+    Map<String, List<RecordedCall>> callsByRegister() {
         return callsByKey(operation -> operation instanceof Operation.RegisterWrite
                 || operation instanceof Operation.RegisterRead
                 || operation instanceof Operation.CompareAndSet);
     }
 
-    Map<String, List<Call>> callsByCounter() {
+    Map<String, List<RecordedCall>> callsByCounter() {
         return callsByKey(
                 operation -> operation instanceof Operation.CounterAdd || operation instanceof Operation.CounterRead);
     }
 
-    Map<String, List<Call>> callsBySet() {
+    Map<String, List<RecordedCall>> callsBySet() {
         return callsByKey(operation -> operation instanceof Operation.SetAdd
                 || operation instanceof Operation.SetRemove
                 || operation instanceof Operation.SetRead);
     }
 
     /** The operations of the given kinds, in lists by key; keys and calls by the order in which they were started. */
-    private Map<String, List<Call>> callsByKey(Predicate<Operation> kinds) {
-        Map<String, List<Call>> byKey = new LinkedHashMap<>();
-        for (Call call : calls()) {
+    private Map<String, List<RecordedCall>> callsByKey(Predicate<Operation> kinds) {
+        Map<String, List<RecordedCall>> byKey = new LinkedHashMap<>();
+        for (RecordedCall call : calls()) {
             if (kinds.test(call.operation())) {
                 byKey.computeIfAbsent(call.operation().key(), key -> new ArrayList<>())
                         .add(call);
@@ -100,7 +100,7 @@ public record Transcript(List<Event> events, Extent extent) {
     <O extends Event.Observation> List<O> observations(Class<O> kind) {
         return events.stream()
                 .flatMap(event -> kind.isInstance(event) ? Stream.of(kind.cast(event)) : Stream.<O>empty())
-                .sorted((one, other) -> Long.compare(one.atNanos(), other.atNanos()))
+                .sorted((first, second) -> Long.compare(first.atNanos(), second.atNanos()))
                 .toList();
     }
 
@@ -109,40 +109,40 @@ public record Transcript(List<Event> events, Extent extent) {
         return observations(Event.Settled.class).stream().map(Event::atNanos).toList();
     }
 
-    private static Call open(Event.Invoked invoked) {
-        return new Call(
+    private static RecordedCall toOpenCall(Event.Invoked invoked) {
+        return new RecordedCall(
                 invoked.number(),
                 invoked.client(),
                 invoked.operation(),
                 invoked.atNanos(),
-                Call.NEVER,
+                RecordedCall.NEVER,
                 new Outcome.Unknown("still open at the end of the history"));
     }
 
-    private static Call end(Call call, Event.Ended ended) {
-        long endedNanos = ended.outcome() instanceof Outcome.Unknown ? Call.NEVER : ended.atNanos();
-        return new Call(
+    private static RecordedCall completeCall(RecordedCall call, Event.Ended ended) {
+        long endedNanos = ended.outcome() instanceof Outcome.Unknown ? RecordedCall.NEVER : ended.atNanos();
+        return new RecordedCall(
                 call.number(), call.client(), call.operation(), call.invokedNanos(), endedNanos, ended.outcome());
     }
 
-    private static boolean concerns(Event event, Predicate<String> key, Set<Long> numbers) {
+    private static boolean isSelected(Event event, Predicate<String> keyFilter, Set<Long> numbers) {
         if (event instanceof Event.Invoked invoked) {
-            return key.test(invoked.operation().key()) && numbers.add(invoked.number());
+            return keyFilter.test(invoked.operation().key()) && numbers.add(invoked.number());
         }
         if (event instanceof Event.Ended ended) {
             return numbers.contains(ended.number());
         }
         if (event instanceof Event.Activated activated) {
-            return key.test(activated.entity());
+            return keyFilter.test(activated.entity());
         }
         if (event instanceof Event.Deactivated deactivated) {
-            return key.test(deactivated.entity());
+            return keyFilter.test(deactivated.entity());
         }
         if (event instanceof Event.Effect effect) {
-            return key.test(effect.entity());
+            return keyFilter.test(effect.entity());
         }
         if (event instanceof Event.Delivered delivered) {
-            return key.test(delivered.receiver());
+            return keyFilter.test(delivered.receiver());
         }
         if (event instanceof Event.NodeEnded || event instanceof Event.Settled) {
             return true;
@@ -164,14 +164,14 @@ public record Transcript(List<Event> events, Extent extent) {
                 if (start == null) {
                     throw new IllegalArgumentException("an end must have one start, was " + ended);
                 }
-                requireAnswer(start, ended);
+                requireMatchingEnd(start, ended);
             }
         }
     }
 
-    private static void requireAnswer(Event.Invoked start, Event.Ended end) {
+    private static void requireMatchingEnd(Event.Invoked start, Event.Ended end) {
         if (end.outcome() instanceof Outcome.Ok ok && !start.operation().isAnsweredBy(ok.result())) {
-            throw new IllegalArgumentException("the result must answer " + start + ", was " + end);
+            throw new IllegalArgumentException("the result must match " + start + ", was " + end);
         }
         if (end.atNanos() < start.atNanos()) {
             throw new IllegalArgumentException("the end must not be before " + start + ", was " + end);

@@ -19,90 +19,90 @@ import org.junit.jupiter.api.Assumptions;
  * @param version which interface
  * @param parent the group under which groups can be made
  */
-record CpuController(Version version, Path parent) {
+record CpuController(CgroupVersion version, Path parent) {
     private static final Duration PERIOD = Duration.ofMillis(100);
     /** Before these fields of a line in mountinfo: ids, device, root, mount point, options. */
-    private static final int MOUNT_ROOT = 3;
+    private static final int MOUNT_ROOT_FIELD = 3;
 
-    private static final int MOUNT_POINT = 4;
+    private static final int MOUNT_POINT_FIELD = 4;
 
     /** The two interfaces. */
-    enum Version {
+    enum CgroupVersion {
         /** One hierarchy per controller. */
         V1,
         /** One hierarchy for all; a group's controllers are enabled by its parent. */
         V2
     }
 
-    private record Mount(String type, List<String> options, String root, Path point) {
-        static Optional<Mount> of(String line) {
+    private record Mount(String type, List<String> options, String root, Path mountPoint) {
+        static Optional<Mount> parse(String line) {
             List<String> fields = Arrays.asList(line.split(" "));
             int separator = fields.indexOf("-");
-            if (separator <= MOUNT_POINT || fields.size() < separator + 4) {
+            if (separator <= MOUNT_POINT_FIELD || fields.size() < separator + 4) {
                 return Optional.empty();
             }
             return Optional.of(new Mount(
                     fields.get(separator + 1),
                     List.of(fields.get(separator + 3).split(",")),
-                    fields.get(MOUNT_ROOT),
-                    Path.of(fields.get(MOUNT_POINT).replace("\\040", " "))));
+                    fields.get(MOUNT_ROOT_FIELD),
+                    Path.of(fields.get(MOUNT_POINT_FIELD).replace("\\040", " "))));
         }
 
         /** The folder of a group; in a container the path may begin above what is mounted. */
-        Path folder(String group) {
-            String below = group.startsWith(root) ? group.substring(root.length()) : "";
-            return point.resolve(below.startsWith("/") ? below.substring(1) : below);
+        Path directoryOf(String group) {
+            String relativePath = group.startsWith(root) ? group.substring(root.length()) : "";
+            return mountPoint.resolve(relativePath.startsWith("/") ? relativePath.substring(1) : relativePath);
         }
     }
 
     /**
-     * The controller that the process described in {@code self} may use for its children.
+     * The controller that the process described in {@code procSelf} may use for its children.
      *
-     * @param self {@code /proc/self}, or a copy
+     * @param procSelf {@code /proc/self}, or a copy
      * @throws org.opentest4j.TestAbortedException if there is none; says why
      */
-    static CpuController find(Path self) {
-        List<Mount> mounts = lines(self.resolve("mountinfo")).stream()
-                .flatMap(line -> Mount.of(line).stream())
+    static CpuController find(Path procSelf) {
+        List<Mount> mounts = readLinesOrEmpty(procSelf.resolve("mountinfo")).stream()
+                .flatMap(line -> Mount.parse(line).stream())
                 .toList();
-        List<String> groups = lines(self.resolve("cgroup"));
-        Optional<CpuController> found = firstVersion(mounts, groups).or(() -> secondVersion(mounts, groups));
-        return found.orElseGet(() -> Assumptions.abort(
-                "this machine lets no test limit processor time: there is no control group with a CPU controller,"
-                        + " version 1 or 2, below which this user may make another; a container needs a writable"
-                        + " /sys/fs/cgroup for that"));
+        List<String> groups = readLinesOrEmpty(procSelf.resolve("cgroup"));
+        Optional<CpuController> found = findV1(mounts, groups).or(() -> findV2(mounts, groups));
+        return found.orElseGet(() ->
+                Assumptions.abort("CPU limits are not available on this machine: there is no control group with a CPU "
+                        + "controller, version 1 or 2, under which this user may create another. A container "
+                        + "needs a writable /sys/fs/cgroup"));
     }
 
-    private static Optional<CpuController> firstVersion(List<Mount> mounts, List<String> groups) {
+    private static Optional<CpuController> findV1(List<Mount> mounts, List<String> groups) {
         return mounts.stream()
                 .filter(mount ->
                         mount.type().equals("cgroup") && mount.options().contains("cpu"))
-                .flatMap(mount -> groupOf("cpu", groups).map(mount::folder).stream())
+                .flatMap(mount -> groupOf("cpu", groups).map(mount::directoryOf).stream())
                 .filter(CpuController::isUsable)
                 .findFirst()
-                .map(folder -> new CpuController(Version.V1, folder));
+                .map(directory -> new CpuController(CgroupVersion.V1, directory));
     }
 
     /** The nearest group at or above our own that enables the controller for its children. */
-    private static Optional<CpuController> secondVersion(List<Mount> mounts, List<String> groups) {
+    private static Optional<CpuController> findV2(List<Mount> mounts, List<String> groups) {
         return mounts.stream()
                 .filter(mount -> mount.type().equals("cgroup2"))
                 .flatMap(mount -> Stream.iterate(
-                        groupOf("", groups).map(mount::folder).orElse(mount.point()),
-                        folder -> folder != null && folder.startsWith(mount.point()),
+                        groupOf("", groups).map(mount::directoryOf).orElse(mount.mountPoint()),
+                        directory -> directory != null && directory.startsWith(mount.mountPoint()),
                         Path::getParent))
-                .filter(folder -> enables(folder) && isUsable(folder))
+                .filter(directory -> enablesCpuForChildren(directory) && isUsable(directory))
                 .findFirst()
-                .map(folder -> new CpuController(Version.V2, folder));
+                .map(directory -> new CpuController(CgroupVersion.V2, directory));
     }
 
-    private static boolean enables(Path folder) {
-        return lines(folder.resolve("cgroup.subtree_control")).stream()
+    private static boolean enablesCpuForChildren(Path directory) {
+        return readLinesOrEmpty(directory.resolve("cgroup.subtree_control")).stream()
                 .anyMatch(line -> List.of(line.split(" ")).contains("cpu"));
     }
 
-    private static boolean isUsable(Path folder) {
-        return Files.isDirectory(folder) && Files.isWritable(folder);
+    private static boolean isUsable(Path directory) {
+        return Files.isDirectory(directory) && Files.isWritable(directory);
     }
 
     /** A line is {@code id:controllers:path}; version 2 has no controllers there. */
@@ -115,7 +115,7 @@ record CpuController(Version version, Path parent) {
                 .findFirst();
     }
 
-    private static List<String> lines(Path file) {
+    private static List<String> readLinesOrEmpty(Path file) {
         try {
             return Files.readAllLines(file);
         } catch (IOException unreadable) {
@@ -125,25 +125,25 @@ record CpuController(Version version, Path parent) {
 
     /** Bounds a group to {@code share} of one processor in every period. */
     void limit(Path group, double share) throws IOException {
-        long quota = Math.round(share * micros());
-        if (version == Version.V1) {
-            Files.writeString(group.resolve("cpu.cfs_period_us"), Long.toString(micros()));
+        long quota = Math.round(share * periodMicros());
+        if (version == CgroupVersion.V1) {
+            Files.writeString(group.resolve("cpu.cfs_period_us"), Long.toString(periodMicros()));
             Files.writeString(group.resolve("cpu.cfs_quota_us"), Long.toString(quota));
         } else {
-            Files.writeString(group.resolve("cpu.max"), quota + " " + micros());
+            Files.writeString(group.resolve("cpu.max"), quota + " " + periodMicros());
         }
     }
 
     /** Takes the bound back. */
-    void lift(Path group) throws IOException {
-        if (version == Version.V1) {
+    void removeLimit(Path group) throws IOException {
+        if (version == CgroupVersion.V1) {
             Files.writeString(group.resolve("cpu.cfs_quota_us"), "-1");
         } else {
-            Files.writeString(group.resolve("cpu.max"), "max " + micros());
+            Files.writeString(group.resolve("cpu.max"), "max " + periodMicros());
         }
     }
 
-    private static long micros() {
+    private static long periodMicros() {
         return PERIOD.toNanos() / 1_000;
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.testkit.limits;
 
-import dev.muster.faults.machine.LastWill;
+import dev.muster.faults.machine.JvmDeathHook;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,20 +18,20 @@ import org.junit.jupiter.api.Assumptions;
  * <p>The group is called {@code muster-testkit-<test's pid>-<node's pid>}.
  */
 public final class CpuLimit implements AutoCloseable {
-    private static final double LEAST = 0.01;
-    private static final double MOST = 64;
+    private static final double MIN_SHARE = 0.01;
+    private static final double MAX_SHARE = 64;
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     /** A group can be removed when its last process is gone, which takes the kernel a moment. */
     private static final String KILL_AND_REMOVE =
             "kill -KILL \"$1\"; for i in 1 2 3 4 5 6 7 8 9 10; do rmdir \"$2\" && break; sleep 1; done";
 
-    private record Group(CpuController controller, Path folder, LastWill will) {}
+    private record Group(CpuController controller, Path directory, JvmDeathHook cleanup) {}
 
     private final String name;
     private final long pid;
     private @Nullable Group group;
-    private boolean isInForce;
+    private boolean isActive;
 
     public CpuLimit(String name, long pid) {
         this.name = name;
@@ -40,57 +40,60 @@ public final class CpuLimit implements AutoCloseable {
 
     /** The share of one processor that the process may use from now on. */
     public synchronized void set(double share) {
-        if (!(share >= LEAST && share <= MOST)) {
-            throw new IllegalArgumentException("share must be " + LEAST + " to " + MOST + ", was " + share);
+        if (!(share >= MIN_SHARE && share <= MAX_SHARE)) {
+            throw new IllegalArgumentException("share must be " + MIN_SHARE + " to " + MAX_SHARE + ", was " + share);
         }
-        Group held = group == null ? join(CpuController.find(Path.of("/proc/self")), share) : group;
-        group = held;
+        Group currentGroup =
+                group == null ? createGroupForProcess(CpuController.find(Path.of("/proc/self")), share) : group;
+        group = currentGroup;
         try {
-            held.controller().limit(held.folder(), share);
-            isInForce = true;
+            currentGroup.controller().limit(currentGroup.directory(), share);
+            isActive = true;
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot limit the processor time of " + name, failure);
+            throw new UncheckedIOException("Failed to limit the CPU time of " + name, failure);
         }
     }
 
     /** Limits the group before the process enters, and gives up for good reasons that are the machine's. */
-    private Group join(CpuController controller, double share) {
+    private Group createGroupForProcess(CpuController controller, double share) {
         String groupName = "muster-testkit-" + ProcessHandle.current().pid() + "-" + pid;
-        Path folder = controller.parent().resolve(groupName);
+        Path directory = controller.parent().resolve(groupName);
         try {
-            Group made =
-                    new Group(controller, folder, LastWill.of(KILL_AND_REMOVE, Long.toString(pid), folder.toString()));
-            group = made;
-            Files.createDirectory(folder);
-            controller.limit(folder, share);
-            Files.writeString(folder.resolve("cgroup.procs"), Long.toString(pid));
-            return made;
-        } catch (IOException refused) {
+            Group created = new Group(
+                    controller,
+                    directory,
+                    JvmDeathHook.register(KILL_AND_REMOVE, Long.toString(pid), directory.toString()));
+            group = created;
+            Files.createDirectory(directory);
+            controller.limit(directory, share);
+            Files.writeString(directory.resolve("cgroup.procs"), Long.toString(pid));
+            return created;
+        } catch (IOException failure) {
             close();
-            return Assumptions.abort("this machine lets no test limit processor time: " + refused);
+            return Assumptions.abort("CPU limits are not available on this machine: " + failure);
         }
     }
 
     /** The group's folder, if there is a group. */
-    synchronized @Nullable Path folder() {
-        return group == null ? null : group.folder();
+    synchronized @Nullable Path directory() {
+        return group == null ? null : group.directory();
     }
 
     /** Whether a limit holds now. */
-    public synchronized boolean isInForce() {
-        return isInForce;
+    public synchronized boolean isActive() {
+        return isActive;
     }
 
     /** Lets the process use all it gets again. */
-    public synchronized void lift() {
+    public synchronized void removeLimit() {
         if (group == null) {
             return;
         }
         try {
-            group.controller().lift(group.folder());
-            isInForce = false;
+            group.controller().removeLimit(group.directory());
+            isActive = false;
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot lift the limit on the processor time of " + name, failure);
+            throw new UncheckedIOException("Failed to remove the CPU limit of " + name, failure);
         }
     }
 
@@ -100,22 +103,22 @@ public final class CpuLimit implements AutoCloseable {
         if (group == null) {
             return;
         }
-        remove(group.folder());
-        group.will().close();
+        removeGroup(group.directory());
+        group.cleanup().close();
         group = null;
-        isInForce = false;
+        isActive = false;
     }
 
     /** The kernel says "busy" until the last thread has left. */
-    private static void remove(Path folder) {
+    private static void removeGroup(Path directory) {
         long deadlineNanos = System.nanoTime() + REMOVAL_TIMEOUT.toNanos();
         while (true) {
             try {
-                Files.deleteIfExists(folder);
+                Files.deleteIfExists(directory);
                 return;
             } catch (IOException busy) {
                 if (System.nanoTime() - deadlineNanos >= 0) {
-                    throw new UncheckedIOException("cannot remove the control group " + folder, busy);
+                    throw new UncheckedIOException("Failed to remove the control group " + directory, busy);
                 }
             }
             LockSupport.parkNanos(POLL_NANOS);

@@ -16,21 +16,21 @@ import java.util.stream.Collectors;
 public record DeclaredFaults(Set<FaultKind> kinds) {
     public static final DeclaredFaults NONE = new DeclaredFaults(Set.of());
 
-    private static final Set<FaultKind> FREE =
+    private static final Set<FaultKind> ALWAYS_ALLOWED =
             EnumSet.of(FaultKind.CRASH, FaultKind.RESTART, FaultKind.PAUSE, FaultKind.SLOW);
     /** What only the simulator can do: it holds every timer and every message. */
-    private static final Set<FaultKind> SIMULATED = EnumSet.of(FaultKind.BLOCK, FaultKind.JITTER);
+    private static final Set<FaultKind> SIMULATOR_ONLY = EnumSet.of(FaultKind.BLOCK, FaultKind.JITTER);
 
-    private static final Set<FaultKind> PREPARED = EnumSet.of(FaultKind.CLOCK, FaultKind.DISK_FULL);
+    private static final Set<FaultKind> NEED_STARTUP_SUPPORT = EnumSet.of(FaultKind.CLOCK, FaultKind.DISK_FULL);
 
     /** Copies the kinds into the order of the enum and refuses what real processes cannot do. */
     public DeclaredFaults {
         EnumSet<FaultKind> sorted = EnumSet.noneOf(FaultKind.class);
         sorted.addAll(kinds);
         for (FaultKind kind : sorted) {
-            if (SIMULATED.contains(kind)) {
-                throw new IllegalArgumentException("faults must not hold " + kind
-                        + ": only the simulator has a hold on a node's timers and messages; use PAUSE or SLOW");
+            if (SIMULATOR_ONLY.contains(kind)) {
+                throw new IllegalArgumentException("faults must not contain " + kind
+                        + ": only the simulator controls a node's timers and messages; use PAUSE or SLOW");
             }
         }
         kinds = Collections.unmodifiableSet(sorted);
@@ -41,27 +41,27 @@ public record DeclaredFaults(Set<FaultKind> kinds) {
     }
 
     /** These and those. */
-    public DeclaredFaults and(DeclaredFaults more) {
+    public DeclaredFaults union(DeclaredFaults other) {
         EnumSet<FaultKind> both = EnumSet.noneOf(FaultKind.class);
         both.addAll(kinds);
-        both.addAll(more.kinds);
+        both.addAll(other.kinds);
         return new DeclaredFaults(both);
     }
 
     /** Those that a network must be able to do. */
-    public Set<FaultKind> ofLinks() {
+    public Set<FaultKind> networkKinds() {
         EnumSet<FaultKind> links = EnumSet.noneOf(FaultKind.class);
-        kinds.stream().filter(DeclaredFaults::isOfLinks).forEach(links::add);
+        kinds.stream().filter(DeclaredFaults::isNetworkFault).forEach(links::add);
         return Collections.unmodifiableSet(links);
     }
 
-    public boolean has(FaultKind kind) {
+    public boolean contains(FaultKind kind) {
         return kinds.contains(kind);
     }
 
     /** Whether faults of this kind are on links, so that they need a network to put them on. */
-    public static boolean isOfLinks(FaultKind kind) {
-        return !FREE.contains(kind) && !SIMULATED.contains(kind) && !PREPARED.contains(kind);
+    public static boolean isNetworkFault(FaultKind kind) {
+        return !ALWAYS_ALLOWED.contains(kind) && !SIMULATOR_ONLY.contains(kind) && !NEED_STARTUP_SUPPORT.contains(kind);
     }
 
     /**
@@ -69,18 +69,18 @@ public record DeclaredFaults(Set<FaultKind> kinds) {
      *
      * @throws IllegalStateException if it is not declared; says how to
      */
-    public void require(FaultKind kind) {
-        if (SIMULATED.contains(kind)) {
+    public void requireDeclared(FaultKind kind) {
+        if (SIMULATOR_ONLY.contains(kind)) {
             throw new IllegalArgumentException(
-                    kind + " is for the simulator only, which has a hold on a node's timers and messages");
+                    kind + " is for the simulator only, which controls a node's timers and messages");
         }
-        if (!FREE.contains(kind) && !kinds.contains(kind)) {
+        if (!ALWAYS_ALLOWED.contains(kind) && !kinds.contains(kind)) {
             throw new IllegalStateException("a fault of kind " + kind + " must be declared before it is used: "
-                    + "@ClusterTest(faults = {" + names(and(of(kind)).kinds) + "})");
+                    + "@ClusterTest(faults = {" + formatKinds(union(of(kind)).kinds) + "})");
         }
     }
 
-    private static String names(Collection<FaultKind> kinds) {
+    private static String formatKinds(Collection<FaultKind> kinds) {
         return kinds.stream().map(kind -> "FaultKind." + kind).collect(Collectors.joining(", "));
     }
 }

@@ -16,23 +16,23 @@ import java.util.stream.Collectors;
 /** Chooses the network of a test: the most faithful that this machine has and that can do what the test declares. */
 public sealed interface NetworkChoice {
     /** This one. */
-    record Chosen(FaultyNetwork network) implements NetworkChoice {}
+    record Selected(FaultyNetwork network) implements NetworkChoice {}
 
     /** None of them can. */
-    record Nothing(Map<NetworkMode, String> reasons) implements NetworkChoice {
+    record Unavailable(Map<NetworkMode, String> reasons) implements NetworkChoice {
         /** One sentence with the reason of each. */
-        public String sentence(Set<FaultKind> kinds) {
-            return "no network of this machine can do what the test declares, " + kinds + ": "
+        public String message(Set<FaultKind> kinds) {
+            return "no network mode on this machine supports the declared faults " + kinds + ": "
                     + reasons.entrySet().stream()
-                            .map(reason -> word(reason.getKey()) + ": " + reason.getValue())
+                            .map(reason -> optionValue(reason.getKey()) + ": " + reason.getValue())
                             .collect(Collectors.joining("; "));
         }
     }
 
     /** The networks of this machine. */
-    interface Machine {
+    interface NetworkProvider {
         /** Why it has no network of this mode; empty if it has. */
-        Optional<String> unavailable(NetworkMode mode);
+        Optional<String> unavailableReason(NetworkMode mode);
 
         /** One of that mode. */
         FaultyNetwork open(NetworkMode mode) throws IOException;
@@ -41,39 +41,39 @@ public sealed interface NetworkChoice {
     /**
      * Opens the first of all modes that can do all of {@code kinds}.
      *
-     * @param asked the modes that are wanted, each at most once
+     * @param candidates the modes that are wanted, each at most once
      * @param kinds the kinds of faults on links that are needed
      */
-    static NetworkChoice of(List<NetworkMode> asked, Set<FaultKind> kinds, Machine machine) {
+    static NetworkChoice select(List<NetworkMode> candidates, Set<FaultKind> kinds, NetworkProvider provider) {
         Map<NetworkMode, String> reasons = new EnumMap<>(NetworkMode.class);
         for (NetworkMode mode : NetworkMode.values()) {
-            Optional<String> absent =
-                    asked.contains(mode) ? machine.unavailable(mode) : Optional.of("it was not asked for");
-            if (absent.isPresent()) {
-                reasons.put(mode, absent.orElseThrow());
+            Optional<String> unavailableReason =
+                    candidates.contains(mode) ? provider.unavailableReason(mode) : Optional.of("it was not requested");
+            if (unavailableReason.isPresent()) {
+                reasons.put(mode, unavailableReason.orElseThrow());
                 continue;
             }
             try {
-                FaultyNetwork network = machine.open(mode);
-                Optional<String> cannot = cannot(network, kinds);
-                if (cannot.isEmpty()) {
-                    return new Chosen(network);
+                FaultyNetwork network = provider.open(mode);
+                Optional<String> unsupportedReason = findUnsupportedReason(network, kinds);
+                if (unsupportedReason.isEmpty()) {
+                    return new Selected(network);
                 }
                 network.close();
-                reasons.put(mode, cannot.orElseThrow());
-            } catch (IOException refused) {
-                reasons.put(mode, "it could not be set up: " + refused.getMessage());
+                reasons.put(mode, unsupportedReason.orElseThrow());
+            } catch (IOException failure) {
+                reasons.put(mode, "it could not be set up: " + failure.getMessage());
             }
         }
-        return new Nothing(reasons);
+        return new Unavailable(reasons);
     }
 
     /** The first of the kinds that the network cannot do, with its reason. */
-    private static Optional<String> cannot(FaultyNetwork network, Set<FaultKind> kinds) {
+    private static Optional<String> findUnsupportedReason(FaultyNetwork network, Set<FaultKind> kinds) {
         for (FaultKind kind : kinds) {
-            Optional<String> why = network.cannot(kind);
-            if (why.isPresent()) {
-                return Optional.of("it cannot do " + kind + ", because " + why.orElseThrow());
+            Optional<String> reason = network.cannot(kind);
+            if (reason.isPresent()) {
+                return Optional.of("it does not support " + kind + ", because " + reason.orElseThrow());
             }
         }
         return Optional.empty();
@@ -83,24 +83,25 @@ public sealed interface NetworkChoice {
      * The modes that a test allows and the user asks for.
      *
      * @param allowed by the test; empty for any
-     * @param wish {@code auto}, or the name of a mode in any case
+     * @param requested {@code auto}, or the name of a mode in any case
      * @throws IllegalArgumentException if the wish is neither
      */
-    static List<NetworkMode> asked(List<NetworkMode> allowed, String wish) {
+    static List<NetworkMode> candidateModes(List<NetworkMode> allowed, String requested) {
         List<NetworkMode> possible = allowed.isEmpty() ? List.of(NetworkMode.values()) : allowed;
-        if (wish.equalsIgnoreCase("auto")) {
+        if (requested.equalsIgnoreCase("auto")) {
             return possible;
         }
-        NetworkMode wished = Arrays.stream(NetworkMode.values())
-                .filter(mode -> word(mode).equalsIgnoreCase(wish))
+        NetworkMode requestedMode = Arrays.stream(NetworkMode.values())
+                .filter(mode -> optionValue(mode).equalsIgnoreCase(requested))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "cluster.network must be auto, namespaces, nftables, proxy or filter, was '" + wish + "'"));
-        return possible.contains(wished) ? List.of(wished) : List.of();
+                        "cluster.network must be auto, namespaces, nftables, proxy or filter, was '" + requested
+                                + "'"));
+        return possible.contains(requestedMode) ? List.of(requestedMode) : List.of();
     }
 
     /** As on the command line: the name in lower case. */
-    static String word(NetworkMode mode) {
+    static String optionValue(NetworkMode mode) {
         return mode.name().toLowerCase(Locale.ROOT);
     }
 

@@ -1,10 +1,10 @@
 package dev.muster.testkit.process;
 
-import dev.muster.harness.Jvm;
-import dev.muster.harness.WorkFolder;
-import dev.muster.testkit.control.Serialized;
-import dev.muster.testkit.limits.Leftovers;
-import dev.muster.testkit.stall.StallWatch;
+import dev.muster.harness.ChildJvm;
+import dev.muster.harness.WorkDirectory;
+import dev.muster.testkit.control.ControlSerializer;
+import dev.muster.testkit.limits.LeftoverCleaner;
+import dev.muster.testkit.stall.StallMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,73 +32,73 @@ public final class Conductor implements AutoCloseable {
     /** How long a JVM may take from fork to a started target before the launch fails. */
     public static final Duration START_TIMEOUT = Duration.ofMinutes(4);
 
-    private static final int LEAST_STARTS = 2;
-    private static final Semaphore STARTS =
-            new Semaphore(Math.max(LEAST_STARTS, Runtime.getRuntime().availableProcessors()), true);
+    private static final int MIN_CONCURRENT_STARTS = 2;
+    private static final Semaphore START_PERMITS =
+            new Semaphore(Math.max(MIN_CONCURRENT_STARTS, Runtime.getRuntime().availableProcessors()), true);
     /** The kernel's limit is 108 bytes on Linux and 104 on macOS, with a terminating zero. */
     private static final int MAX_SOCKET_PATH = 100;
 
-    private static final String CLOCK_ENDING = ".clock";
+    private static final String CLOCK_FILE_SUFFIX = ".clock";
 
     private final Path directory;
-    private final Startup startup;
-    private final StallWatch stalls = StallWatch.begin();
+    private final JvmStartupOptions startupOptions;
+    private final StallMonitor stallMonitor = StallMonitor.start();
     private final AtomicInteger launches = new AtomicInteger();
     private final Set<JvmProcess<?>> processes = ConcurrentHashMap.newKeySet();
     /** Held for reading by each fork, which uses the directory, and for writing by the end of this. */
-    private final ReentrantReadWriteLock forks = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock forkLock = new ReentrantReadWriteLock();
     /** Processes that have not connected yet. */
-    private final Set<Jvm> connecting = ConcurrentHashMap.newKeySet();
+    private final Set<ChildJvm> connecting = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;
 
-    private Conductor(Path directory, Startup startup) {
+    private Conductor(Path directory, JvmStartupOptions startupOptions) {
         this.directory = directory;
-        this.startup = startup;
+        this.startupOptions = startupOptions;
     }
 
     /** A conductor without processes, whose JVMs start from the class path as it is. */
     public static Conductor open() throws IOException {
-        return open(Startup.plain());
+        return open(JvmStartupOptions.withoutArchive());
     }
 
     /**
      * A conductor without processes, whose JVMs start faster for a rehearsal, which runs now unless an earlier one was kept.
      * If it fails, a line on {@link System#err} tells why, and JVMs start without.
      */
-    public static Conductor open(Rehearsal rehearsal) throws IOException, InterruptedException {
-        return open(Startup.of(rehearsal));
+    public static Conductor open(WarmupRun warmup) throws IOException, InterruptedException {
+        return open(JvmStartupOptions.getOrPrepare(warmup));
     }
 
-    static Conductor open(Startup startup) throws IOException {
-        Leftovers.sweep();
+    static Conductor open(JvmStartupOptions startupOptions) throws IOException {
+        LeftoverCleaner.sweep();
         String name = "muster-" + ProcessHandle.current().pid() + "-";
         Path directory = Files.createTempDirectory(name);
         if (directory.toString().length() > MAX_SOCKET_PATH / 2) {
             Files.delete(directory);
-            directory = Files.createTempDirectory(Leftovers.SHORT_TEMPORARY, name);
+            directory = Files.createTempDirectory(LeftoverCleaner.SHORT_TEMP_DIRECTORY, name);
         }
-        return new Conductor(directory, startup);
+        return new Conductor(directory, startupOptions);
     }
 
     /**
      * Forks a JVM and starts a target in it; returns once the target has started.
      *
      * @param launch how the JVM is forked
-     * @param start how the JVM makes its target; what it captures must be serializable
+     * @param targetFactory how the JVM makes its target; what it captures must be serializable
      * @throws StartException if the JVM ended, took longer than {@link #START_TIMEOUT}, or its target failed to start; it
      *     has been killed then, and the message ends with the tail of its log
      */
-    public <T extends AutoCloseable> JvmProcess<T> launch(Launch launch, TargetStart<T> start)
+    public <T extends AutoCloseable> JvmProcess<T> launch(JvmLaunchSpec launch, TargetFactory<T> targetFactory)
             throws InterruptedException, IOException {
-        byte[] startBytes = Serialized.bytesOf(start, "the start of " + launch.name());
-        int taken = beginStart();
+        byte[] factoryBytes = ControlSerializer.serialize(targetFactory, "the start of " + launch.name());
+        int permits = acquireStartPermits();
         try {
             JvmProcess<T> process = fork(launch);
-            process.start(startBytes);
+            process.start(factoryBytes);
             return process;
         } finally {
-            STARTS.release(taken);
+            START_PERMITS.release(permits);
         }
     }
 
@@ -107,68 +107,72 @@ public final class Conductor implements AutoCloseable {
      *
      * @throws StartException if the JVM ended before it connected, or took longer than {@link #START_TIMEOUT}
      */
-    public <T extends AutoCloseable> JvmProcess<T> boot(Launch launch) throws InterruptedException, IOException {
-        int taken = beginStart();
+    public <T extends AutoCloseable> JvmProcess<T> forkIdle(JvmLaunchSpec launch)
+            throws InterruptedException, IOException {
+        int permits = acquireStartPermits();
         try {
             return fork(launch);
         } finally {
-            STARTS.release(taken);
+            START_PERMITS.release(permits);
         }
     }
 
     /** Waits for a turn and tells how many it took: one that waits for a debugger must not keep the others from theirs. */
-    private static int beginStart() throws InterruptedException {
-        int turns = Debugging.isForProcesses() ? 0 : 1;
-        STARTS.acquire(turns);
-        return turns;
+    private static int acquireStartPermits() throws InterruptedException {
+        int permits = Debugging.isEnabledForAnyProcess() ? 0 : 1;
+        START_PERMITS.acquire(permits);
+        return permits;
     }
 
-    private <T extends AutoCloseable> JvmProcess<T> fork(Launch launch) throws IOException {
-        forks.readLock().lock();
+    private <T extends AutoCloseable> JvmProcess<T> fork(JvmLaunchSpec launch) throws IOException {
+        forkLock.readLock().lock();
         try {
-            return forkNow(launch);
+            return forkLocked(launch);
         } finally {
-            forks.readLock().unlock();
+            forkLock.readLock().unlock();
         }
     }
 
-    private <T extends AutoCloseable> JvmProcess<T> forkNow(Launch launch) throws IOException {
+    private <T extends AutoCloseable> JvmProcess<T> forkLocked(JvmLaunchSpec launch) throws IOException {
         requireOpen(launch);
         int number = launches.incrementAndGet();
-        Path clock = directory.resolve(number + CLOCK_ENDING);
-        Launch equipped = launch.equipment().contains(Equipment.CLOCK)
-                ? launch.withPlacement(WallClock.equip(launch.placement(), clock))
+        Path clockFile = directory.resolve(number + CLOCK_FILE_SUFFIX);
+        JvmLaunchSpec effectiveLaunch = launch.features().contains(LaunchFeature.CLOCK)
+                ? launch.withProcessEnvironment(WallClock.withFakeTime(launch.processEnvironment(), clockFile))
                 : launch;
-        JvmProcess<T> process = new Fork(
-                        equipped, startup.under(launch.overlay()), directory.resolve(number + ".sock"), stalls)
-                .connect(this::connecting);
+        JvmProcess<T> process = new JvmForker(
+                        effectiveLaunch,
+                        startupOptions.withOverlay(launch.overlay()),
+                        directory.resolve(number + ".sock"),
+                        stallMonitor)
+                .forkAndAwaitConnection(this::trackUntilEnded);
         processes.add(process);
         if (closed) {
             process.kill();
         }
         requireOpen(launch);
-        process.open(clock);
+        process.startListening(clockFile);
         return process;
     }
 
     /** Told of a process that has just been forked: {@link #close} must be able to end it before it connects. */
-    private void connecting(Jvm process) {
+    private void trackUntilEnded(ChildJvm process) {
         connecting.add(process);
-        process.whenEnded(() -> connecting.remove(process));
+        process.onExit(() -> connecting.remove(process));
         if (closed) {
-            process.signalKill();
+            process.killWithoutWaiting();
         }
     }
 
-    private void requireOpen(Launch launch) {
+    private void requireOpen(JvmLaunchSpec launch) {
         if (closed) {
-            throw new IllegalStateException("the conductor was closed before " + launch.name() + " was up");
+            throw new IllegalStateException("The conductor was closed before " + launch.name() + " was up");
         }
     }
 
     /** When this JVM, or a process it started here, stood still without being told to. */
-    public StallWatch stalls() {
-        return stalls;
+    public StallMonitor stallMonitor() {
+        return stallMonitor;
     }
 
     /** Kills every process that still runs, also one that is starting, and waits until it is gone. */
@@ -178,15 +182,15 @@ public final class Conductor implements AutoCloseable {
             return;
         }
         closed = true;
-        connecting.forEach(Jvm::signalKill);
+        connecting.forEach(ChildJvm::killWithoutWaiting);
         processes.forEach(JvmProcess::signalKill);
-        forks.writeLock().lock();
+        forkLock.writeLock().lock();
         try {
             killAll();
         } finally {
-            forks.writeLock().unlock();
-            stalls.close();
-            WorkFolder.delete(directory);
+            forkLock.writeLock().unlock();
+            stallMonitor.close();
+            WorkDirectory.deleteRecursively(directory);
         }
     }
 

@@ -24,9 +24,10 @@ public final class Debugging {
     private static final Duration UNLIMITED = Duration.ofDays(365);
 
     /** The option that gives a JVM a debugger, with its settings. */
-    private static final Pattern AGENT = Pattern.compile("-(?:agentlib:jdwp=|Xrunjdwp:)(\\S*)");
+    private static final Pattern JDWP_OPTION = Pattern.compile("-(?:agentlib:jdwp=|Xrunjdwp:)(\\S*)");
     /** What holds options of a JVM beside its command line; its children inherit it. */
-    private static final List<String> VARIABLES = List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+    private static final List<String> JVM_OPTION_VARIABLES =
+            List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
     private static final boolean HAS_DEBUGGER =
             hasDebugger(ManagementFactory.getRuntimeMXBean().getInputArguments());
@@ -34,13 +35,13 @@ public final class Debugging {
     private Debugging() {}
 
     /** Whether this JVM or a process is being debugged, so that deadlines mean nothing. */
-    public static boolean isOn() {
-        return HAS_DEBUGGER || isForProcesses();
+    public static boolean isActive() {
+        return HAS_DEBUGGER || isEnabledForAnyProcess();
     }
 
     /** Whether some process is to wait for a debugger when it starts. */
-    static boolean isForProcesses() {
-        return !names().isEmpty();
+    static boolean isEnabledForAnyProcess() {
+        return !debuggedProcessNames().isEmpty();
     }
 
     /**
@@ -48,24 +49,27 @@ public final class Debugging {
      * that listens and goes on may do so for ever.
      */
     static boolean hasDebugger(List<String> options) {
-        return options.stream().map(AGENT::matcher).filter(Matcher::matches).anyMatch(agent -> {
-            List<String> settings = List.of(agent.group(1).split(","));
-            return !settings.contains("server=y") || !settings.contains("suspend=n");
-        });
+        return options.stream()
+                .map(JDWP_OPTION::matcher)
+                .filter(Matcher::matches)
+                .anyMatch(agent -> {
+                    List<String> settings = List.of(agent.group(1).split(","));
+                    return !settings.contains("server=y") || !settings.contains("suspend=n");
+                });
     }
 
     /** Takes the debugger of this JVM out of what a child inherits, which could not listen or connect where this one does. */
-    static void keepFromChild(Map<String, String> environment) {
-        VARIABLES.forEach(variable -> environment.computeIfPresent(
-                variable, (name, options) -> AGENT.matcher(options).replaceAll("")));
+    static void removeDebuggerOptions(Map<String, String> environment) {
+        JVM_OPTION_VARIABLES.forEach(variable -> environment.computeIfPresent(
+                variable, (name, options) -> JDWP_OPTION.matcher(options).replaceAll("")));
     }
 
     /** Whether the process of that name is to be debugged. */
-    public static boolean isOn(String process) {
-        return names().contains(process);
+    public static boolean isEnabledFor(String processName) {
+        return debuggedProcessNames().contains(processName);
     }
 
-    private static List<String> names() {
+    private static List<String> debuggedProcessNames() {
         return Arrays.stream(System.getProperty(PROPERTY, "").split(","))
                 .map(String::strip)
                 .filter(name -> !name.isEmpty())
@@ -73,30 +77,30 @@ public final class Debugging {
     }
 
     /** That timeout, or a year while a process is being debugged. */
-    public static Duration patience(Duration timeout) {
-        return isOn() ? UNLIMITED : timeout;
+    public static Duration effectiveTimeout(Duration timeout) {
+        return isActive() ? UNLIMITED : timeout;
     }
 
     /** A port that is free now. */
-    static int port() throws IOException {
+    static int findFreePort() throws IOException {
         try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return probe.getLocalPort();
         }
     }
 
-    static String flag(int port) {
+    static String jdwpFlag(int port) {
         return "-agentlib:jdwp=transport=dt_socket,server=y,suspend=y,address=127.0.0.1:" + port;
     }
 
     /** What a person needs to know to attach. */
-    static String invitation(Launch launch, long pid, int port) {
-        String invitation = launch.name() + " waits for a debugger at 127.0.0.1:" + port;
-        if (launch.placement().commandPrefix().isEmpty()) {
-            return invitation;
+    static String attachInstructions(JvmLaunchSpec launch, long pid, int port) {
+        String message = launch.name() + " waits for a debugger at 127.0.0.1:" + port;
+        if (launch.processEnvironment().commandPrefix().isEmpty()) {
+            return message;
         }
-        String inside = "nsenter --net --target " + pid + " -- ";
-        return invitation + " in its own network; reach it by\n  " + inside + "jdb -attach 127.0.0.1:" + port
+        String nsenterPrefix = "nsenter --net --target " + pid + " -- ";
+        return message + " in its own network; reach it by\n  " + nsenterPrefix + "jdb -attach 127.0.0.1:" + port
                 + "\nor, from a debugger here, through\n  socat TCP-LISTEN:" + port
-                + ",bind=127.0.0.1,reuseaddr,fork EXEC:\"" + inside + "socat STDIO TCP:127.0.0.1:" + port + "\"";
+                + ",bind=127.0.0.1,reuseaddr,fork EXEC:\"" + nsenterPrefix + "socat STDIO TCP:127.0.0.1:" + port + "\"";
     }
 }

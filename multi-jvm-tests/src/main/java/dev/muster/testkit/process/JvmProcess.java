@@ -1,14 +1,14 @@
 package dev.muster.testkit.process;
 
-import dev.muster.harness.Jvm;
+import dev.muster.harness.ChildJvm;
 import dev.muster.harness.LogTail;
-import dev.muster.harness.Pause;
-import dev.muster.testkit.control.Frame;
-import dev.muster.testkit.control.FrameChannel;
+import dev.muster.harness.ProcessPauser;
+import dev.muster.testkit.control.ConductorFrame;
+import dev.muster.testkit.control.ControlChannel;
+import dev.muster.testkit.control.ControlSerializer;
 import dev.muster.testkit.control.RefusedCallException;
-import dev.muster.testkit.control.Serialized;
 import dev.muster.testkit.limits.CpuLimit;
-import dev.muster.testkit.stall.StallWatch;
+import dev.muster.testkit.stall.StallMonitor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,20 +32,21 @@ public final class JvmProcess<T extends AutoCloseable> {
 
     private final String name;
     private final Path log;
-    private final Jvm jvm;
-    private final Calls calls;
-    private final StallWatch stalls;
+    private final ChildJvm jvm;
+    private final ControlClient client;
+    private final StallMonitor stallMonitor;
     private final CpuLimit cpuLimit;
-    private final Set<Equipment> equipment;
+    private final Set<LaunchFeature> features;
     private volatile @Nullable WallClock clock;
 
-    JvmProcess(Launch launch, Jvm jvm, FrameChannel channel, StallWatch stalls) {
+    JvmProcess(JvmLaunchSpec launch, ChildJvm jvm, ControlChannel channel, StallMonitor stallMonitor) {
         this.name = launch.name();
         this.log = launch.log();
-        this.equipment = launch.equipment();
+        this.features = launch.features();
         this.jvm = jvm;
-        this.stalls = stalls;
-        this.calls = new Calls(jvm, log, channel, new ProcessEvents(launch, stalls.listener(source())));
+        this.stallMonitor = stallMonitor;
+        this.client = new ControlClient(
+                jvm, log, channel, new ProcessEventDispatcher(launch, stallMonitor.listenerFor(stallSourceName())));
         this.cpuLimit = new CpuLimit(name, pid());
     }
 
@@ -54,29 +55,29 @@ public final class JvmProcess<T extends AutoCloseable> {
      *
      * @param clockFile what sets its clock if it has such equipment
      */
-    void open(Path clockFile) {
-        clock = equipment.contains(Equipment.CLOCK) ? new WallClock(clockFile, this) : null;
-        calls.begin(() -> stalls.ended(source()));
+    void startListening(Path clockFile) {
+        clock = features.contains(LaunchFeature.CLOCK) ? new WallClock(clockFile, this) : null;
+        client.start(() -> stallMonitor.onSourceEnded(stallSourceName()));
     }
 
     /**
-     * Starts the target of a process that {@link Conductor#boot} forked; returns once it has started. Call it once.
+     * Starts the target of a process that {@link Conductor#forkIdle} forked; returns once it has started. Call it once.
      *
      * @throws StartException if the target failed to start or took longer than {@link Conductor#START_TIMEOUT}; the
      *     process has been killed then, and the message ends with the tail of its log
      */
-    public void start(TargetStart<T> start) throws InterruptedException {
-        start(Serialized.bytesOf(start, "the start of " + name));
+    public void start(TargetFactory<T> start) throws InterruptedException {
+        start(ControlSerializer.serialize(start, "the start of " + name));
     }
 
-    void start(byte[] startBytes) throws InterruptedException {
+    void start(byte[] factoryBytes) throws InterruptedException {
         try {
-            calls.exchange(Frame.Kind.START, startBytes, Conductor.START_TIMEOUT, "starting");
+            client.sendAndAwaitReply(ConductorFrame.Kind.START, factoryBytes, Conductor.START_TIMEOUT, "starting");
         } catch (RuntimeException failure) {
             kill();
             throw new StartException(
                     name + " did not start: " + failure.getMessage() + "\nits log ends:\n"
-                            + LogTail.of(log, TAIL_LINES),
+                            + LogTail.readLastLines(log, TAIL_LINES),
                     failure);
         }
     }
@@ -91,19 +92,19 @@ public final class JvmProcess<T extends AutoCloseable> {
         return jvm.process().pid();
     }
 
-    /** How a {@link StallWatch} calls it: name and process id. */
-    public String source() {
+    /** How a {@link StallMonitor} calls it: name and process id. */
+    public String stallSourceName() {
         return jvm.toString();
     }
 
-    /** Does {@code then} once the process has ended, in a thread of its own; at once if it has. */
-    public void onExit(Runnable then) {
-        jvm.whenEnded(then);
+    /** Does {@code action} once the process has ended, in a thread of its own; at once if it has. */
+    public void onExit(Runnable action) {
+        jvm.onExit(action);
     }
 
     /** Whether it has ended. One whose socket has closed is about to: this returns once it has. */
     public boolean hasEnded() {
-        if (calls.isOver()) {
+        if (client.isClosed()) {
             jvm.process()
                     .onExit()
                     .completeOnTimeout(jvm.process(), EXIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -147,12 +148,13 @@ public final class JvmProcess<T extends AutoCloseable> {
      */
     @SuppressWarnings({"unchecked", "NullAway"}) // the bytes are those of the R that the call returned, null included
     public <R> R call(RemoteCall<? super T, R> call, Duration timeout) throws InterruptedException {
-        byte[] bytes = Serialized.bytesOf(call, "a call on " + name);
-        byte[] answer = calls.exchange(Frame.Kind.CALL, bytes, timeout, "a call");
+        byte[] bytes = ControlSerializer.serialize(call, "a call on " + name);
+        byte[] reply = client.sendAndAwaitReply(ConductorFrame.Kind.CALL, bytes, timeout, "a call");
         try {
-            return (R) Serialized.valueOf(answer);
+            return (R) ControlSerializer.deserialize(reply);
         } catch (IOException | ClassNotFoundException failure) {
-            throw new IllegalStateException("the result of a call on " + name + " cannot be read: " + failure, failure);
+            throw new IllegalStateException(
+                    "Failed to deserialize the result of a call on " + name + ": " + failure, failure);
         }
     }
 
@@ -171,7 +173,7 @@ public final class JvmProcess<T extends AutoCloseable> {
      */
     public <I> I remote(Class<I> type, RemoteCall<? super T, ? extends I> factory, Duration timeout)
             throws InterruptedException {
-        return RemoteObject.make(this, type, factory, timeout);
+        return RemoteObject.createProxy(this, type, factory, timeout);
     }
 
     /** The stacks of all its threads. */
@@ -189,22 +191,22 @@ public final class JvmProcess<T extends AutoCloseable> {
     public void pause() throws InterruptedException {
         requireRunning();
         Assumptions.assumeTrue(
-                Pause.isVisible(),
-                "pausing a process needs /proc to see that it stands still, which this system does not have");
-        stalls.injectionBegins(source());
+                ProcessPauser.canObserveThreadStates(),
+                "Pausing a process needs /proc to confirm that it has stopped, and this system has none");
+        stallMonitor.beginInjection(stallSourceName());
         try {
-            jvm.pause().begin();
+            jvm.pauser().pause();
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot pause " + name, failure);
+            throw new UncheckedIOException("Failed to pause " + name, failure);
         } finally {
-            endInjectionUnlessHeld();
+            endInjectionIfNoFaultRemains();
         }
     }
 
     /** The two faults that hold a process up share one injection: it lasts until neither is in force. */
-    private void endInjectionUnlessHeld() {
-        if (!jvm.pause().isInForce() && !cpuLimit.isInForce()) {
-            stalls.injectionEnds(source());
+    private void endInjectionIfNoFaultRemains() {
+        if (!jvm.pauser().isPaused() && !cpuLimit.isActive()) {
+            stallMonitor.endInjection(stallSourceName());
         }
     }
 
@@ -216,17 +218,17 @@ public final class JvmProcess<T extends AutoCloseable> {
     public void resume() throws InterruptedException {
         requireRunning();
         try {
-            jvm.pause().end();
+            jvm.pauser().resume();
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot resume " + name, failure);
+            throw new UncheckedIOException("Failed to resume " + name, failure);
         } finally {
-            endInjectionUnlessHeld();
+            endInjectionIfNoFaultRemains();
         }
     }
 
     /** Whether it runs, but is paused. */
     public boolean isPaused() {
-        return jvm.pause().isInForce() && isAlive();
+        return jvm.pauser().isPaused() && isAlive();
     }
 
     /**
@@ -239,37 +241,37 @@ public final class JvmProcess<T extends AutoCloseable> {
      */
     public void limitCpu(double share) {
         requireRunning();
-        stalls.injectionBegins(source());
+        stallMonitor.beginInjection(stallSourceName());
         try {
             cpuLimit.set(share);
         } finally {
-            endInjectionUnlessHeld();
+            endInjectionIfNoFaultRemains();
         }
     }
 
     /** Takes the limit of {@link #limitCpu} back, if there is one. */
-    public void unlimitCpu() {
-        cpuLimit.lift();
-        endInjectionUnlessHeld();
+    public void removeCpuLimit() {
+        cpuLimit.removeLimit();
+        endInjectionIfNoFaultRemains();
     }
 
     /**
      * Its wall clock, which can be set.
      *
-     * @throws IllegalStateException if it was launched without {@link Equipment#CLOCK}
+     * @throws IllegalStateException if it was launched without {@link LaunchFeature#CLOCK}
      */
     public WallClock clock() {
-        WallClock own = clock;
-        if (own == null) {
+        WallClock adjustableClock = clock;
+        if (adjustableClock == null) {
             throw new IllegalStateException(
-                    "the clock of " + name + " can be set only if it was launched with Equipment.CLOCK, was not");
+                    "The clock of " + name + " can be set only if it was launched with LaunchFeature.CLOCK");
         }
-        return own;
+        return adjustableClock;
     }
 
     private void requireRunning() {
         if (!isAlive()) {
-            throw new ProcessGoneException(calls.goneText());
+            throw new ProcessGoneException(client.describeExit());
         }
     }
 
@@ -280,10 +282,10 @@ public final class JvmProcess<T extends AutoCloseable> {
      * @throws CallTimeoutException if that takes longer than 40 seconds; the process has been killed then
      */
     public void stop() throws InterruptedException {
-        calls.requireNotPaused();
+        client.requireNotPaused();
         try {
-            calls.exchange(Frame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
-        } catch (ProcessGoneException alreadyThere) {
+            client.sendAndAwaitReply(ConductorFrame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
+        } catch (ProcessGoneException alreadyExited) {
             // it ended before it could say that it had stopped: what we wanted
         } finally {
             kill();
@@ -291,11 +293,12 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /** As {@link #stop}, but lets the JVM end in its own time; refuses an end that takes longer, or is not in good order. */
-    void stopOrderly(Duration timeout) throws InterruptedException {
+    void stopGracefully(Duration timeout) throws InterruptedException {
         try {
-            calls.exchange(Frame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
-            if (!jvm.endWithin(timeout) || exitCode() != 0) {
-                throw new IllegalStateException(name + " must end well within " + timeout + " of its stop, did not");
+            client.sendAndAwaitReply(ConductorFrame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
+            if (!jvm.awaitExitOrKill(timeout) || exitCode() != 0) {
+                throw new IllegalStateException(
+                        name + " did not exit with code 0 within " + timeout + " of being stopped");
             }
         } finally {
             kill();
@@ -308,12 +311,12 @@ public final class JvmProcess<T extends AutoCloseable> {
      */
     public void kill() {
         jvm.kill();
-        calls.close();
+        client.close();
         cpuLimit.close();
     }
 
     /** The signal alone; {@link #kill} still has to follow. */
     public void signalKill() {
-        jvm.signalKill();
+        jvm.killWithoutWaiting();
     }
 }

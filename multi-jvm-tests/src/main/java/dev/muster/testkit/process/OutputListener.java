@@ -4,7 +4,7 @@ package dev.muster.testkit.process;
 @FunctionalInterface
 public interface OutputListener {
     /** Does nothing. */
-    OutputListener NOBODY = (process, nanos, text) -> {};
+    OutputListener NO_OP = (process, nanos, text) -> {};
 
     /**
      * Called for the lines of one process in their order, by one thread of its own; different processes call at the same
@@ -13,7 +13,7 @@ public interface OutputListener {
      *
      * @param process the name given at launch
      * @param nanos this JVM's {@link System#nanoTime} when the line arrived
-     * @param text without its end; at most {@link dev.muster.harness.Output#MAX_LINE_BYTES} bytes, a longer line is broken
+     * @param text without its end; at most {@link dev.muster.harness.JvmOutputReader#MAX_LINE_BYTES} bytes, a longer line is broken
      */
-    void line(String process, long nanos, String text);
+    void onLine(String process, long nanos, String text);
 }

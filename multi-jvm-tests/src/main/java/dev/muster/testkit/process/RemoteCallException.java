@@ -8,10 +8,10 @@ public final class RemoteCallException extends RuntimeException {
 
     private final String remoteType;
 
-    RemoteCallException(String process, RemoteProblem problem) {
-        super("on " + process + ": " + problem.type() + ": " + problem.message(), causeOf(process, problem));
-        this.remoteType = problem.type();
-        setStackTrace(problem.trace().toArray(StackTraceElement[]::new));
+    RemoteCallException(String process, RemoteThrowable remote) {
+        super("on " + process + ": " + remote.type() + ": " + remote.message(), causeOf(process, remote));
+        this.remoteType = remote.type();
+        setStackTrace(remote.stackTrace().toArray(StackTraceElement[]::new));
         addSuppressed(new Throwable("called from here"));
     }
 
@@ -20,8 +20,8 @@ public final class RemoteCallException extends RuntimeException {
         return remoteType;
     }
 
-    private static @Nullable RemoteCallException causeOf(String process, RemoteProblem problem) {
-        RemoteProblem cause = problem.cause();
+    private static @Nullable RemoteCallException causeOf(String process, RemoteThrowable remote) {
+        RemoteThrowable cause = remote.cause();
         return cause == null ? null : new RemoteCallException(process, cause);
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.testkit.process;
 
-import dev.muster.testkit.control.Serialized;
+import dev.muster.testkit.control.ControlSerializer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -22,60 +22,60 @@ import org.jspecify.annotations.Nullable;
  */
 final class RemoteObject implements InvocationHandler {
     /** In the forked JVM: what was made, by number, until the JVM ends. One process has one conductor. */
-    private static final Map<Long, Object> MADE = new ConcurrentHashMap<>();
+    private static final Map<Long, Object> OBJECTS_BY_ID = new ConcurrentHashMap<>();
 
-    private static final AtomicLong NUMBERS = new AtomicLong();
+    private static final AtomicLong OBJECT_IDS = new AtomicLong();
 
     private final JvmProcess<?> process;
     private final Class<?> type;
-    private final long number;
+    private final long objectId;
     private final Duration timeout;
 
-    private RemoteObject(JvmProcess<?> process, Class<?> type, long number, Duration timeout) {
+    private RemoteObject(JvmProcess<?> process, Class<?> type, long objectId, Duration timeout) {
         this.process = process;
         this.type = type;
-        this.number = number;
+        this.objectId = objectId;
         this.timeout = timeout;
     }
 
-    static <T extends AutoCloseable, I> I make(
+    static <T extends AutoCloseable, I> I createProxy(
             JvmProcess<T> process, Class<I> type, RemoteCall<? super T, ? extends I> factory, Duration timeout)
             throws InterruptedException {
         if (!type.isInterface()) {
             throw new IllegalArgumentException("type must be an interface, was " + type.getName());
         }
-        long number = process.call(new Making<T>(type, factory), timeout);
-        RemoteObject remote = new RemoteObject(process, type, number, timeout);
+        long objectId = process.call(new CreateObject<T>(type, factory), timeout);
+        RemoteObject remote = new RemoteObject(process, type, objectId, timeout);
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, remote));
     }
 
     /** Makes the object there and keeps it. */
-    private record Making<T>(Class<?> type, RemoteCall<? super T, ?> factory) implements RemoteCall<T, Long> {
+    private record CreateObject<T>(Class<?> type, RemoteCall<? super T, ?> factory) implements RemoteCall<T, Long> {
         @Override
         public Long call(T target) throws Exception {
-            Object made = factory.call(target);
-            if (!type.isInstance(made)) {
+            Object instance = factory.call(target);
+            if (!type.isInstance(instance)) {
                 throw new IllegalStateException("the factory must make a " + type.getName() + ", made "
-                        + (made == null ? "null" : made.getClass().getName()));
+                        + (instance == null ? "null" : instance.getClass().getName()));
             }
-            long number = NUMBERS.incrementAndGet();
-            MADE.put(number, made);
-            return number;
+            long objectId = OBJECT_IDS.incrementAndGet();
+            OBJECTS_BY_ID.put(objectId, instance);
+            return objectId;
         }
     }
 
     /** Runs one method there. */
     private record Invocation(
-            long number, Class<?> type, String method, List<Class<?>> parameters, List<Object> arguments)
+            long objectId, Class<?> type, String method, List<Class<?>> parameters, List<Object> arguments)
             implements RemoteCall<Object, Object> {
         @Override
         @SuppressWarnings("NullAway") // null travels both ways
         public Object call(Object target) throws Exception {
-            Object made = MADE.get(number);
+            Object instance = OBJECTS_BY_ID.get(objectId);
             try {
                 Method found = type.getMethod(method, parameters.toArray(Class<?>[]::new));
                 found.setAccessible(true); // the interface may be private to a test
-                return travelling(found.invoke(made, arguments.toArray()));
+                return requireSerializableResult(found.invoke(instance, arguments.toArray()));
             } catch (InvocationTargetException thrown) {
                 if (thrown.getCause() instanceof Error error) {
                     throw error;
@@ -84,38 +84,43 @@ final class RemoteObject implements InvocationHandler {
             }
         }
 
-        private @Nullable Object travelling(@Nullable Object result) {
-            Serialized.bytesOf(result, "the result of " + type.getSimpleName() + "." + method);
+        private @Nullable Object requireSerializableResult(@Nullable Object result) {
+            ControlSerializer.serialize(result, "the result of " + type.getSimpleName() + "." + method);
             return result;
         }
     }
 
     @Override
-    public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] given) throws Throwable {
-        @Nullable Object[] arguments = given == null ? new Object[0] : given;
+    public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] rawArguments)
+            throws Throwable {
+        @Nullable Object[] arguments = rawArguments == null ? new Object[0] : rawArguments;
         if (method.getDeclaringClass() == Object.class) {
-            return local(proxy, method, arguments);
+            return invokeLocally(proxy, method, arguments);
         }
-        requireSerializable(method, arguments);
+        requireSerializableArguments(method, arguments);
         return process.call(
                 new Invocation(
-                        number, type, method.getName(), List.of(method.getParameterTypes()), Arrays.asList(arguments)),
+                        objectId,
+                        type,
+                        method.getName(),
+                        List.of(method.getParameterTypes()),
+                        Arrays.asList(arguments)),
                 timeout);
     }
 
-    private Object local(Object proxy, Method method, @Nullable Object[] arguments) {
+    private Object invokeLocally(Object proxy, Method method, @Nullable Object[] arguments) {
         return switch (method.getName()) {
             case "equals" -> proxy == arguments[0];
             case "hashCode" -> System.identityHashCode(proxy);
             case "toString" -> type.getSimpleName() + " on " + process.name();
-            default -> throw new AssertionError("a proxy hands over no other method of Object, got " + method);
+            default -> throw new AssertionError("Unexpected method of Object on a proxy: " + method);
         };
     }
 
-    private void requireSerializable(Method method, @Nullable Object[] arguments) {
+    private void requireSerializableArguments(Method method, @Nullable Object[] arguments) {
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < arguments.length; i++) {
-            Serialized.bytesOf(
+            ControlSerializer.serialize(
                     arguments[i],
                     "argument " + (i + 1) + " (" + parameters[i].getName() + ") of " + type.getSimpleName() + "."
                             + method.getName());

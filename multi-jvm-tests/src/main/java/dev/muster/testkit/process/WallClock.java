@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Assumptions;
  * before, as it does when an operator or NTP sets the clock of a machine. Thread safe.
  *
  * <p>The C library's clock functions are replaced by those of libfaketime, preloaded at the launch
- * ({@link Equipment#CLOCK}). It reads an offset from a file at each call, which makes reading the clock take some ten
+ * ({@link LaunchFeature#CLOCK}). It reads an offset from a file at each call, which makes reading the clock take some ten
  * microseconds; a cached offset would let a jump take effect at some later time.
  */
 public final class WallClock {
-    private static final List<Path> PLACES =
+    private static final List<Path> LIBRARY_DIRECTORIES =
             List.of(Path.of("/usr/lib"), Path.of("/usr/lib64"), Path.of("/usr/local/lib"), Path.of("/lib"));
     /** The variant for programs with threads. */
     private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
@@ -31,31 +31,31 @@ public final class WallClock {
     private static final Duration EFFECT_TIMEOUT = Duration.ofSeconds(30);
     private static final int NANOS_PER_MILLI = 1_000_000;
 
-    private final Path file;
+    private final Path offsetFile;
     private final JvmProcess<?> process;
     private Duration offset = Duration.ZERO;
 
-    WallClock(Path file, JvmProcess<?> process) {
-        this.file = file;
+    WallClock(Path offsetFile, JvmProcess<?> process) {
+        this.offsetFile = offsetFile;
         this.process = process;
     }
 
     /**
-     * The placement of a process whose clock is set by {@code file}, which is made.
+     * The placement of a process whose clock is set by {@code offsetFile}, which is made.
      *
      * @throws org.opentest4j.TestAbortedException if libfaketime is not installed
      */
-    static Placement equip(Placement placement, Path file) throws IOException {
-        Optional<Path> library = library(PLACES);
+    static ProcessEnvironment withFakeTime(ProcessEnvironment processEnvironment, Path offsetFile) throws IOException {
+        Optional<Path> library = findLibrary(LIBRARY_DIRECTORIES);
         Assumptions.assumeTrue(
                 library.isPresent(),
                 "setting the wall clock of a process needs libfaketime, which is not installed here"
                         + " (Linux only; package faketime on Debian, libfaketime elsewhere)");
-        Files.writeString(file, text(Duration.ZERO));
-        String preloads = placement.environment().getOrDefault("LD_PRELOAD", "");
-        return placement
+        Files.writeString(offsetFile, formatOffset(Duration.ZERO));
+        String preloads = processEnvironment.environment().getOrDefault("LD_PRELOAD", "");
+        return processEnvironment
                 .withVariable("LD_PRELOAD", library.orElseThrow() + (preloads.isEmpty() ? "" : ":" + preloads))
-                .withVariable("FAKETIME_TIMESTAMP_FILE", file.toString())
+                .withVariable("FAKETIME_TIMESTAMP_FILE", offsetFile.toString())
                 .withVariable("FAKETIME_NO_CACHE", "1")
                 .withVariable("FAKETIME_DONT_FAKE_MONOTONIC", "1")
                 .withVariable("DONT_FAKE_MONOTONIC", "1")
@@ -65,18 +65,18 @@ public final class WallClock {
     }
 
     /** Below a place, or below one of its folders: Debian has one for each architecture. */
-    static Optional<Path> library(List<Path> places) {
-        for (Path place : places) {
-            if (Files.isReadable(place.resolve(LIBRARY))) {
-                return Optional.of(place.resolve(LIBRARY));
+    static Optional<Path> findLibrary(List<Path> directories) {
+        for (Path directory : directories) {
+            if (Files.isReadable(directory.resolve(LIBRARY))) {
+                return Optional.of(directory.resolve(LIBRARY));
             }
-            try (DirectoryStream<Path> below = Files.newDirectoryStream(place, Files::isDirectory)) {
-                for (Path folder : below) {
-                    if (Files.isReadable(folder.resolve(LIBRARY))) {
-                        return Optional.of(folder.resolve(LIBRARY));
+            try (DirectoryStream<Path> subdirectories = Files.newDirectoryStream(directory, Files::isDirectory)) {
+                for (Path subdirectory : subdirectories) {
+                    if (Files.isReadable(subdirectory.resolve(LIBRARY))) {
+                        return Optional.of(subdirectory.resolve(LIBRARY));
                     }
                 }
-            } catch (IOException noSuchPlace) {
+            } catch (IOException unreadable) {
                 // the next may be there
             }
         }
@@ -84,7 +84,7 @@ public final class WallClock {
     }
 
     /** Seconds with three decimals and a sign. */
-    static String text(Duration offset) {
+    static String formatOffset(Duration offset) {
         Duration length = offset.abs();
         return String.format(
                 Locale.ROOT,
@@ -100,8 +100,8 @@ public final class WallClock {
      *
      * @throws ProcessGoneException if the process is not running
      */
-    public synchronized void jump(Duration by) throws InterruptedException {
-        set(offset.plus(by));
+    public synchronized void jump(Duration amount) throws InterruptedException {
+        setOffset(offset.plus(amount));
     }
 
     /** How far the clock is ahead of the machine's; negative if it is behind. */
@@ -111,32 +111,32 @@ public final class WallClock {
 
     /** Takes all jumps back; returns once the process reads the machine's time. */
     public synchronized void reset() throws InterruptedException {
-        set(Duration.ZERO);
+        setOffset(Duration.ZERO);
     }
 
-    private void set(Duration target) throws InterruptedException {
+    private void setOffset(Duration target) throws InterruptedException {
         try {
-            Path next = file.resolveSibling(file.getFileName() + ".next");
-            Files.writeString(next, text(target));
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Path next = offsetFile.resolveSibling(offsetFile.getFileName() + ".next");
+            Files.writeString(next, formatOffset(target));
+            Files.move(next, offsetFile, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException failure) {
-            throw new UncheckedIOException("cannot set the clock of " + process.name(), failure);
+            throw new UncheckedIOException("Failed to set the clock of " + process.name(), failure);
         }
         offset = target;
         if (!process.isPaused()) {
-            requireInForce(target);
+            verifyOffset(target);
         }
     }
 
-    private void requireInForce(Duration target) throws InterruptedException {
+    private void verifyOffset(Duration target) throws InterruptedException {
         long before = System.currentTimeMillis();
-        long there = process.call(any -> System.currentTimeMillis(), EFFECT_TIMEOUT);
+        long remoteMillis = process.call(ignored -> System.currentTimeMillis(), EFFECT_TIMEOUT);
         long after = System.currentTimeMillis();
-        long least = before + target.toMillis() - TOLERANCE.toMillis();
-        long most = after + target.toMillis() + TOLERANCE.toMillis();
-        if (there < least || there > most) {
-            throw new IllegalStateException("the clock of " + process.name() + " was set to " + target
-                    + " beside the machine's, but is " + Duration.ofMillis(there - after) + " beside it");
+        long minMillis = before + target.toMillis() - TOLERANCE.toMillis();
+        long maxMillis = after + target.toMillis() + TOLERANCE.toMillis();
+        if (remoteMillis < minMillis || remoteMillis > maxMillis) {
+            throw new IllegalStateException("The clock offset of " + process.name() + " was set to " + target
+                    + ", but the measured offset is " + Duration.ofMillis(remoteMillis - after));
         }
     }
 }

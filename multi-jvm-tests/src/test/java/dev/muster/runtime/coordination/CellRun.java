@@ -58,12 +58,14 @@ final class CellRun {
 
     private void write(long writer, CellState.Content next, Runnable written, Runnable refused) {
         entity.ask(
-                state -> state.written(
+                state -> state.applyWrite(
                         writer,
                         defect == Defect.WRITE_IGNORES_VERSION
                                 ? new CellState.Content(state.content().version() + 1, "", next.bytes())
                                 : next),
-                state -> (state.resultOf(writer, next.version()) == CellState.WriteResult.WRITTEN ? written : refused)
+                state -> (state.resultOfWrite(writer, next.version()) == CellState.WriteResult.WRITTEN
+                                ? written
+                                : refused)
                         .run(),
                 () -> write(
                         defect == Defect.RETRY_IS_A_NEW_WRITER ? random.nextLong() : writer, next, written, refused));

@@ -14,7 +14,7 @@ class CoordinationSimulationTest {
     private static final int SEEDS = 10_000;
 
     @Test
-    void locks_are_linearizable_fair_and_never_left_behind() {
+    void locks_are_linearizable_fair_and_never_orphaned() {
         assertThat(firstFailure(seed -> new LockRun(seed, Defect.NONE).run(), FEW_SEEDS))
                 .isEmpty();
     }
@@ -43,7 +43,7 @@ class CoordinationSimulationTest {
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
             names = {"NONE", "FORMER_OWNER_ANSWERS", "RETRY_IS_A_NEW_WRITER", "WRITE_IGNORES_VERSION"})
-    void a_defect_of_locks_is_found(Defect defect) {
+    void detects_an_injected_lock_defect(Defect defect) {
         assertThat(firstFailure(seed -> new LockRun(seed, defect).run(), SEEDS)).isNotEmpty();
     }
 
@@ -56,7 +56,7 @@ class CoordinationSimulationTest {
                 "RETRY_IS_A_NEW_WRITER",
                 "WRITE_IGNORES_VERSION"
             })
-    void a_defect_of_cells_is_found(Defect defect) {
+    void detects_an_injected_cell_defect(Defect defect) {
         assertThat(firstFailure(seed -> new CellRun(seed, defect).run(), SEEDS)).contains("not linearizable");
     }
 

@@ -29,7 +29,7 @@ final class LockRun {
     LockRun(long seed, Defect defect) {
         this.random = new SplittableRandom(seed);
         this.defect = defect;
-        this.entity = new SimulatedEntity<>(random, defect, LockState.UNUSED);
+        this.entity = new SimulatedEntity<>(random, defect, LockState.EMPTY);
         this.history = entity.history();
         this.capacity = seed % 4 == 3 ? 3 : 1;
     }
@@ -41,7 +41,8 @@ final class LockRun {
                 .forEach(time -> entity.after(
                         time, () -> runs.get(random.nextInt(runs.size())).fallSilent()));
         entity.run();
-        SimulatedEntity.require(entity.stored().without(this::hasEnded).claims().isEmpty(), "a claim is left behind");
+        SimulatedEntity.require(
+                entity.stored().withoutTerminatedNodes(this::hasEnded).claims().isEmpty(), "a claim is left behind");
         SimulatedEntity.require(
                 runs.stream().allMatch(run -> run.isRemoved || run.calls.isEmpty()), "a waiter is forgotten");
     }
@@ -53,27 +54,27 @@ final class LockRun {
                 : run.isRemoved && defect != Defect.REMOVED_NODE_KEEPS_ITS_LOCK;
     }
 
-    private LockState handle(LockState stored, long node, NodeClaims.Send request) {
+    private LockState handle(LockState stored, long node, NodeClaims.SendRequest request) {
         Map<Long, Long> versions = new TreeMap<>(stored.versions());
         if (defect == Defect.LATE_STATEMENTS_COUNT) {
             versions.replace(node, 0L);
         }
         LockState state =
                 new LockState(defect == Defect.TOKEN_IS_NOT_STORED ? 0 : stored.lastToken(), stored.claims(), versions);
-        LockState stated = request.isPoll() ? state : state.stated(node, request.version(), request.claims());
-        Comparator<Claim> order = defect == Defect.LAST_WAITER_FIRST
+        LockState stated = request.isPoll() ? state : state.withNodeClaims(node, request.version(), request.claims());
+        Comparator<LockClaim> order = defect == Defect.LAST_WAITER_FIRST
                 ? Comparator.comparing(claim -> -stated.claims().indexOf(claim))
                 : LockState.BY_ARRIVAL;
-        return stated.without(this::hasEnded).served(order, random.nextInt(1000));
+        return stated.withoutTerminatedNodes(this::hasEnded).grantWaitingClaims(order, random.nextInt(1000));
     }
 
     private static final class Call {
-        private final Claim claim;
+        private final LockClaim claim;
         private final String name;
         private long operation;
         private boolean isHolding;
 
-        Call(Claim claim) {
+        Call(LockClaim claim) {
             this.claim = claim;
             this.name = claim.node() + "-" + claim.number();
         }
@@ -122,13 +123,13 @@ final class LockRun {
             if (entity.isCalm()) {
                 return;
             }
-            Call call = new Call(new Claim(node, ++version, 1 + random.nextInt(capacity), capacity, 0));
+            Call call = new Call(new LockClaim(node, ++version, 1 + random.nextInt(capacity), capacity, 0));
             calls.put(version, call);
             call.operation = history.invoke(call.name, new Operation.CompareAndSet("lock", "free", call.name));
             if (random.nextInt(3) == 0) {
                 entity.after(random.nextInt(100), () -> awake(() -> release(call)));
             }
-            carryOut(claims.add(call.claim));
+            carryOut(claims.addClaim(call.claim));
         }
 
         private void granted(Call call, long token) {
@@ -151,7 +152,7 @@ final class LockRun {
         private void release(Call call) {
             if (calls.remove(call.claim.number()) != null) {
                 end(call);
-                carryOut(claims.remove(call.claim.number(), ++version));
+                carryOut(claims.removeClaim(call.claim.number(), ++version));
                 entity.after(random.nextInt(100), () -> awake(this::acquire));
             }
         }
@@ -170,19 +171,19 @@ final class LockRun {
         private void carryOut(List<NodeClaims.Output> outputs) {
             for (NodeClaims.Output output : outputs) {
                 if (output instanceof NodeClaims.Granted grant) {
-                    granted(calls.get(grant.number()), grant.token());
-                } else if (output instanceof NodeClaims.Send request) {
-                    entity.after(request.isPoll() ? random.nextInt(30) : request.pauseMillis(), () -> ask(request));
+                    granted(calls.get(grant.claimNumber()), grant.token());
+                } else if (output instanceof NodeClaims.SendRequest request) {
+                    entity.after(request.isPoll() ? random.nextInt(30) : request.delayMillis(), () -> ask(request));
                 }
             }
         }
 
-        private void ask(NodeClaims.Send request) {
+        private void ask(NodeClaims.SendRequest request) {
             entity.ask(
                     state -> handle(state, node, request),
-                    state -> awake(() ->
-                            carryOut(claims.answered(request, state.grantsOf(node, other -> random.nextInt(50) > 0)))),
-                    () -> awake(() -> carryOut(claims.failed(request))));
+                    state -> awake(() -> carryOut(
+                            claims.onReply(request, state.grantsForNode(node, other -> random.nextInt(50) > 0)))),
+                    () -> awake(() -> carryOut(claims.onRequestFailed(request))));
         }
     }
 }

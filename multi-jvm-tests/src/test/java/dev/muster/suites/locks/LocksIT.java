@@ -28,7 +28,7 @@ class LocksIT {
 
     @Test
     @Tag("smoke")
-    void the_lock_and_the_term_of_a_killed_node_go_to_others(Cluster cluster) {
+    void lock_and_leadership_of_a_killed_node_pass_to_other_nodes(Cluster cluster) {
         ClusterNode holder = cluster.node("n3");
         long token = holdAndLead(cluster, holder);
         long term = holder.call(node -> Holder.term().token());
@@ -41,7 +41,7 @@ class LocksIT {
 
     @Test
     @Tag("chaos")
-    void a_holder_that_wakes_from_a_long_pause_knows_it_and_its_token_is_refused(
+    void a_holder_resuming_from_a_long_pause_detects_the_loss_and_its_token_is_rejected(
             Cluster cluster, History history, @TempDir Path folder) throws SQLException {
         String url = "jdbc:sqlite:" + folder.resolve("bills.db");
         ClusterNode holder = cluster.node("n3");
@@ -91,7 +91,7 @@ class LocksIT {
     @Test
     @Tag("chaos")
     @ClusterTest(nodes = 3, setup = Holder.class, faults = FaultKind.CUT)
-    void histories_are_linearizable_while_a_node_is_not_heard_or_hears_nobody(Cluster cluster, History history) {
+    void histories_are_linearizable_during_one_way_partitions(Cluster cluster, History history) {
         cluster.awaitAllUp();
         ClusterNode victim = cluster.node("n3");
         List<ClusterNode> others = cluster.nodes("n1", "n2");
@@ -118,7 +118,7 @@ class LocksIT {
     @Test
     @Tag("chaos")
     @ClusterTest(nodes = 2, setup = Holder.class)
-    void the_oldest_candidate_follows_a_leader_that_leaves_though_another_has_waited_longer(Cluster cluster) {
+    void the_oldest_candidate_succeeds_a_leaving_leader_even_if_another_waited_longer(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode leader = cluster.node("n2");
         ClusterNode oldest = cluster.node("n1");

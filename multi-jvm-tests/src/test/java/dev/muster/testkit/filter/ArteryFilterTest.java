@@ -48,7 +48,7 @@ class ArteryFilterTest {
         }
 
         void hold(List<String> outbound, List<String> inbound) {
-            ArteryFilter.hold(system, new NodeCuts(outbound, inbound));
+            ArteryFilter.applyCuts(system, new NodeCuts(outbound, inbound));
         }
     }
 
@@ -107,7 +107,7 @@ class ArteryFilterTest {
     }
 
     @Test
-    void others_are_not_touched() throws InterruptedException {
+    void a_cut_does_not_affect_other_systems() throws InterruptedException {
         Peer one = start(0, "");
         Peer other = start(0, "");
         Peer third = start(0, "");
@@ -165,7 +165,7 @@ class ArteryFilterTest {
     }
 
     @Test
-    void a_system_that_starts_is_not_heard_by_one_that_is_cut_from_it() throws Exception {
+    void a_starting_system_cannot_reach_a_receiver_that_has_cut_it() throws Exception {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();

@@ -38,7 +38,7 @@ class FilterNetworkIT {
     private static final BlockingQueue<String> RECEIVED = new LinkedBlockingQueue<>();
 
     @Test
-    void what_is_cut_does_not_arrive_and_what_is_healed_does(Cluster cluster) {
+    void messages_are_dropped_during_a_cut_and_arrive_after_the_heal(Cluster cluster) {
         cluster.awaitAllUp();
         cluster.nodes().forEach(FilterNetworkIT::openInbox);
         ClusterNode one = cluster.node("n1");
@@ -80,7 +80,7 @@ class FilterNetworkIT {
                 new FilterNetwork((name, action) -> cluster.node(name).run(action), ports::next);
         cluster.nodes().forEach(node -> {
             assertThat(network.attach(node.name()).address()).isEqualTo(node.address());
-            network.started(node.name());
+            network.onNodeStarted(node.name());
         });
         return network;
     }

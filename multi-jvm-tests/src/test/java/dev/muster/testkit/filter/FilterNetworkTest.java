@@ -35,10 +35,10 @@ class FilterNetworkTest {
     }
 
     @Test
-    void both_ends_of_a_cut_are_told_of_it_and_of_its_heal() {
-        network.started("n1");
-        network.started("n2");
-        network.started("n3");
+    void both_ends_are_updated_on_a_cut_and_on_its_heal() {
+        network.onNodeStarted("n1");
+        network.onNodeStarted("n2");
+        network.onNodeStarted("n3");
         told.clear();
 
         network.set(THERE, LinkState.CLEAR.cut());
@@ -48,8 +48,8 @@ class FilterNetworkTest {
     }
 
     @Test
-    void what_holds_already_is_told_to_nobody() {
-        network.started("n1");
+    void setting_an_unchanged_state_calls_no_node() {
+        network.onNodeStarted("n1");
         network.set(THERE, LinkState.CLEAR.cut());
         told.clear();
 
@@ -60,34 +60,34 @@ class FilterNetworkTest {
     }
 
     @Test
-    void a_node_that_does_not_run_is_not_told_but_starts_with_its_cuts() {
-        network.started("n1");
-        network.stopped("n1");
+    void a_stopped_node_is_not_called_but_starts_with_its_cuts() {
+        network.onNodeStarted("n1");
+        network.onNodeStopped("n1");
         told.clear();
         network.set(THERE, LinkState.CLEAR.cut());
         network.set(new Direction("n3", "n1"), LinkState.CLEAR.cut());
 
         assertThat(told).isEmpty();
-        assertThat(network.overrides("n1"))
+        assertThat(network.configOverrides("n1"))
                 .containsAllEntriesOf(CLEAR)
                 .containsEntry("muster.testkit.filter.outbound.0", "127.0.0.1:20002")
                 .containsEntry("muster.testkit.filter.inbound.0", "127.0.0.1:20003")
                 .hasSize(3);
-        assertThat(network.overrides("n2")).containsEntry("muster.testkit.filter.inbound.0", "127.0.0.1:20001");
-        network.started("n1");
+        assertThat(network.configOverrides("n2")).containsEntry("muster.testkit.filter.inbound.0", "127.0.0.1:20001");
+        network.onNodeStarted("n1");
         assertThat(told).containsExactly("n1");
     }
 
     @Test
-    void a_healed_node_starts_with_nothing() {
+    void a_healed_node_starts_without_cuts() {
         network.set(THERE, LinkState.CLEAR.cut());
         network.set(THERE, LinkState.CLEAR);
 
-        assertThat(network.overrides("n1")).isEqualTo(CLEAR);
+        assertThat(network.configOverrides("n1")).isEqualTo(CLEAR);
     }
 
     @Test
-    void other_faults_are_refused_with_the_reason() {
+    void faults_other_than_cuts_are_rejected_with_the_reason() {
         assertThat(network.cannot(FaultKind.CUT)).isEmpty();
         assertThat(network.cannot(FaultKind.BRIDGE)).isEmpty();
         assertThat(network.cannot(FaultKind.CRASH)).isEmpty();
@@ -101,15 +101,15 @@ class FilterNetworkTest {
     }
 
     @Test
-    void a_node_that_is_not_attached_is_refused() {
+    void an_unattached_node_is_rejected() {
         assertThatThrownBy(() -> network.set(new Direction("n1", "n9"), LinkState.CLEAR))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("was n9");
     }
 
     @Test
-    void it_says_what_is_cut_and_who_runs() {
-        network.started("n1");
+    void description_lists_the_cuts_and_which_nodes_run() {
+        network.onNodeStarted("n1");
         network.set(THERE, LinkState.CLEAR.cut());
 
         assertThat(network.describe())
@@ -117,7 +117,7 @@ class FilterNetworkTest {
     }
 
     @Test
-    void a_node_that_could_not_be_told_of_a_cut_is_told_when_it_is_asked_for_again() {
+    void a_failed_update_of_a_node_is_retried_when_the_cut_is_set_again() {
         List<String> reached = new ArrayList<>();
         AtomicInteger failures = new AtomicInteger(1);
         FilterNetwork flaky = new FilterNetwork(
@@ -129,7 +129,7 @@ class FilterNetworkTest {
                 },
                 new AtomicInteger(20_001)::getAndIncrement);
         List.of("n1", "n2").forEach(flaky::attach);
-        List.of("n1", "n2").forEach(flaky::started);
+        List.of("n1", "n2").forEach(flaky::onNodeStarted);
         LinkState cut = new LinkState(LinkState.Passage.CUT, LinkFaults.NONE);
         assertThatThrownBy(() -> flaky.set(THERE, cut)).hasMessage("n2 is paused");
         reached.clear();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ChecksTest {
     @Test
-    void all_checks_look_at_their_kind_and_say_how_much_they_saw() {
+    void each_check_examines_its_own_operations_and_reports_their_count() {
         Sketch history = new Sketch()
                 .write(1, 2, "a", "x")
                 .read(3, 4, "a", "x")
@@ -45,7 +45,7 @@ class ChecksTest {
     }
 
     @Test
-    void what_could_not_be_decided_fails_with_its_reason() {
+    void an_inconclusive_check_fails_with_its_reason() {
         Sketch history = new Sketch().add(1, 2, "a", 1);
 
         Report report = Checks.all(history.transcript(), Expectations.eventual());
@@ -67,23 +67,23 @@ class ChecksTest {
 
         assertThat(report.describe()).isEqualTo("""
                         single instance: valid (0 entities)
-                        no lost acknowledged write: unknown, no read of set s, so that nothing is proven about what was done to it
+                        no lost acknowledged write: unknown, no read of set s, so its updates cannot be verified
                         order per sender: valid (0 pairs)
-                        counter range: unknown, no read of counter k, so that nothing is proven about what was done to it
-                        set: unknown, no read of set s, so that nothing is proven about what was done to it
-                        register: unknown, no read of register r, so that nothing is proven about what was done to it""");
+                        counter range: unknown, no read of counter k, so its updates cannot be verified
+                        set: unknown, no read of set s, so its updates cannot be verified
+                        register: unknown, no read of register r, so its updates cannot be verified""");
         assertUnknown(Checks.linearizable(history.transcript(), 100)).contains("no read of register r");
     }
 
     @Test
-    void registers_that_are_not_linearizable_by_promise_are_not_searched() {
+    void registers_not_expected_to_be_linearizable_are_not_searched() {
         Report report = Checks.all(new Sketch().transcript(), Expectations.eventual());
 
         assertThat(report.verdicts()).extracting(Verdict::check).doesNotContain("register");
     }
 
     @Test
-    void long_evidence_is_cut_and_counted() {
+    void long_evidence_is_truncated_and_counted() {
         Sketch history = new Sketch();
         for (int i = 1; i <= 25; i++) {
             history.count(i, i, "a", 1);
@@ -99,12 +99,12 @@ class ChecksTest {
     }
 
     @Test
-    void a_violation_weighs_more_than_what_is_undecided() {
+    void a_violation_takes_precedence_over_an_inconclusive_result() {
         Findings findings = new Findings("check");
-        findings.undecided("reason");
-        assertThat(findings.verdict()).isEqualTo(new Verdict.Unknown("check", "reason"));
+        findings.markInconclusive("reason");
+        assertThat(findings.toVerdict()).isEqualTo(new Verdict.Unknown("check", "reason"));
 
-        findings.violation("evidence");
-        assertThat(findings.verdict()).isEqualTo(new Verdict.Violation("check", List.of("evidence")));
+        findings.addViolation("evidence");
+        assertThat(findings.toVerdict()).isEqualTo(new Verdict.Violation("check", List.of("evidence")));
     }
 }

@@ -26,7 +26,7 @@ class HistoryTest {
     private final History history = new History(clock::incrementAndGet);
 
     @Test
-    void a_call_that_returns_is_ok_with_what_it_returned() throws Exception {
+    void a_call_that_returns_is_recorded_as_ok_with_its_result() throws Exception {
         long total = history.record("c", READ, () -> 7L);
 
         assertThat(total).isEqualTo(7);
@@ -36,14 +36,14 @@ class HistoryTest {
     }
 
     @Test
-    void an_update_is_done_whatever_it_returned() throws Exception {
+    void an_update_is_recorded_as_done_regardless_of_its_return_value() throws Exception {
         history.record("c", ADD, () -> "welcome");
 
         assertThat(history.transcript().calls().get(0).result()).isEqualTo(new Result.Done());
     }
 
     @Test
-    void results_are_taken_from_what_calls_usually_return() {
+    void common_return_types_are_converted_to_results() {
         assertThat(new Operation.SetRead("s").answer(List.of(3, "x", 3)).words())
                 .containsExactly("elements", "3", "x");
         assertThat(new Operation.RegisterRead("r").answer(Optional.of(5))).isEqualTo(new Result.Value("5"));
@@ -54,7 +54,7 @@ class HistoryTest {
     }
 
     @Test
-    void an_exception_leaves_the_outcome_unknown_and_is_thrown_on() {
+    void an_exception_is_recorded_as_an_unknown_outcome_and_rethrown() {
         TimeoutException timeout = new TimeoutException("after 3 s");
 
         assertThatThrownBy(() -> history.record("c", ADD, () -> {
@@ -91,21 +91,21 @@ class HistoryTest {
     }
 
     @Test
-    void an_answer_of_the_wrong_type_is_refused_and_its_outcome_unknown() {
+    void a_result_of_the_wrong_type_is_rejected_and_the_outcome_is_unknown() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> history.record("c", READ, () -> "seven"))
-                .withMessage("the answer to counter-read k must be a number, was java.lang.String");
+                .withMessage("the result of counter-read k must be a number, was java.lang.String");
 
         assertThat(outcome()).isInstanceOf(Outcome.Unknown.class);
     }
 
     @Test
-    void a_client_does_one_thing_at_a_time() {
+    void a_client_runs_one_operation_at_a_time() {
         long first = history.invoke("c", ADD);
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> history.invoke("c", READ))
-                .withMessageContaining("client c must do one thing at a time, was busy with");
+                .withMessageContaining("client c must run one operation at a time, was busy with");
         history.info(first, "timeout");
 
         assertThat(history.invoke("c", READ)).isEqualTo(2);
@@ -117,7 +117,7 @@ class HistoryTest {
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> history.ok(number, new Result.Done()))
-                .withMessageContaining("result must answer");
+                .withMessageContaining("result must match");
         history.ok(number, new Result.Count(1));
 
         assertThatIllegalArgumentException()
@@ -134,7 +134,7 @@ class HistoryTest {
     }
 
     @Test
-    void what_nodes_saw_keeps_their_instants() {
+    void observations_keep_their_own_timestamps() {
         history.observed(new Event.Delivered(99, "r", "s", 1));
         history.nodeEnded("n1", 50);
         history.settled();
@@ -145,7 +145,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_full_history_says_so_at_every_further_event_and_passes_no_check() {
+    void a_full_history_rejects_further_events_and_passes_no_check() {
         History small = new History(clock::incrementAndGet, 3);
         small.attempt("c", ADD, () -> 1);
         long last = small.invoke("c", ADD);
@@ -185,12 +185,12 @@ class HistoryTest {
         threads.shutdown();
         history.attempt("c", READ, () -> 2_000);
 
-        assertThat(history.transcript().calls()).hasSize(2_001).allMatch(Call::isOk);
+        assertThat(history.transcript().calls()).hasSize(2_001).allMatch(RecordedCall::isOk);
         Checks.all(history.transcript()).requireValid();
     }
 
     @Test
-    void capacities_names_and_deltas_out_of_bounds_are_refused() {
+    void rejects_capacities_names_and_deltas_out_of_bounds() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new History(clock::get, 0))
                 .withMessage("capacity must be 1 to 2^24 cells, was 0");

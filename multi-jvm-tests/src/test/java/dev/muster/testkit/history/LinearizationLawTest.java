@@ -16,12 +16,13 @@ class LinearizationLawTest {
     void the_search_agrees_with_trying_every_order() {
         int linearizable = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
-            List<Call> calls = randomCalls(new SplittableRandom(seed));
+            List<RecordedCall> calls = randomCalls(new SplittableRandom(seed));
 
-            boolean expected = hasOrder(new Model.Register(), Optional.empty(), calls);
-            Linearization.Outcome outcome = Linearization.search(new Model.Register(), calls, 100_000);
+            boolean expected = hasOrder(new SequentialModel.RegisterModel(), Optional.empty(), calls);
+            LinearizationSearch.SearchResult outcome =
+                    LinearizationSearch.search(new SequentialModel.RegisterModel(), calls, 100_000);
 
-            assertThat(outcome instanceof Linearization.Outcome.Found)
+            assertThat(outcome instanceof LinearizationSearch.SearchResult.Found)
                     .as("seed %d: %s", seed, calls)
                     .isEqualTo(expected);
             linearizable += expected ? 1 : 0;
@@ -30,13 +31,14 @@ class LinearizationLawTest {
     }
 
     @Test
-    void the_prefix_in_the_evidence_is_an_order_that_fits() {
+    void the_prefix_in_the_evidence_is_a_valid_order() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            List<Call> calls = randomCalls(new SplittableRandom(seed));
+            List<RecordedCall> calls = randomCalls(new SplittableRandom(seed));
 
-            Linearization.Outcome outcome = Linearization.search(new Model.Register(), calls, 100_000);
+            LinearizationSearch.SearchResult outcome =
+                    LinearizationSearch.search(new SequentialModel.RegisterModel(), calls, 100_000);
 
-            if (outcome instanceof Linearization.Outcome.Impossible impossible) {
+            if (outcome instanceof LinearizationSearch.SearchResult.Impossible impossible) {
                 assertThat(fits(impossible.prefix()))
                         .as("seed %d: %s", seed, impossible)
                         .isTrue();
@@ -45,15 +47,20 @@ class LinearizationLawTest {
         }
     }
 
-    private static List<Call> randomCalls(SplittableRandom random) {
-        List<Call> calls = new ArrayList<>();
+    private static List<RecordedCall> randomCalls(SplittableRandom random) {
+        List<RecordedCall> calls = new ArrayList<>();
         for (int i = 1 + random.nextInt(7); i > 0; i--) {
             long from = random.nextInt(14);
             long to = from + random.nextInt(8);
             Operation operation = operation(random);
             Outcome outcome = outcome(operation, random);
-            calls.add(new Call(
-                    i, "c" + i, operation, from, outcome instanceof Outcome.Unknown ? Call.NEVER : to, outcome));
+            calls.add(new RecordedCall(
+                    i,
+                    "c" + i,
+                    operation,
+                    from,
+                    outcome instanceof Outcome.Unknown ? RecordedCall.NEVER : to,
+                    outcome));
         }
         return calls;
     }
@@ -87,15 +94,15 @@ class LinearizationLawTest {
         return random.nextBoolean() ? "x" : "y";
     }
 
-    private static <S> boolean hasOrder(Model<S> model, S state, List<Call> left) {
-        if (left.stream().noneMatch(Call::isOk)) {
+    private static <S> boolean hasOrder(SequentialModel<S> model, S state, List<RecordedCall> left) {
+        if (left.stream().noneMatch(RecordedCall::isOk)) {
             return true;
         }
-        for (Call next : left) {
+        for (RecordedCall next : left) {
             if (!next.mayHaveHappened() || left.stream().anyMatch(other -> other.isOk() && other.precedes(next))) {
                 continue;
             }
-            Optional<S> after = model.step(state, next.operation(), next.isOk() ? next.result() : null);
+            Optional<S> after = model.apply(state, next.operation(), next.isOk() ? next.result() : null);
             if (after.isPresent() && hasOrder(model, after.get(), without(left, next))) {
                 return true;
             }
@@ -103,20 +110,20 @@ class LinearizationLawTest {
         return false;
     }
 
-    private static boolean fits(List<Call> order) {
+    private static boolean fits(List<RecordedCall> order) {
         Optional<Optional<String>> state = Optional.of(Optional.empty());
         for (int i = 0; i < order.size(); i++) {
-            Call call = order.get(i);
+            RecordedCall call = order.get(i);
             if (order.subList(i + 1, order.size()).stream().anyMatch(later -> later.precedes(call))) {
                 return false;
             }
-            state = state.flatMap(
-                    held -> new Model.Register().step(held, call.operation(), call.isOk() ? call.result() : null));
+            state = state.flatMap(held -> new SequentialModel.RegisterModel()
+                    .apply(held, call.operation(), call.isOk() ? call.result() : null));
         }
         return state.isPresent();
     }
 
-    private static List<Call> without(List<Call> calls, Call call) {
+    private static List<RecordedCall> without(List<RecordedCall> calls, RecordedCall call) {
         return calls.stream().filter(other -> other.number() != call.number()).toList();
     }
 }

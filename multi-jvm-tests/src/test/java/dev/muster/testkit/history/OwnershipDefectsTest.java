@@ -37,7 +37,7 @@ class OwnershipDefectsTest {
     }
 
     @Test
-    void a_fenced_entity_with_honest_failures_passes() {
+    void a_fenced_entity_that_reports_failures_accurately_passes() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Sketch history = new Sketch();
             new SimulatedOwnership(seed, history).run(STEPS);

@@ -113,7 +113,7 @@ class PlantedDefectsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LOST_WRITE", "STALE_READ", "READ_OF_NOTHING_WRITTEN"})
-    void the_search_for_linearizations_finds_what_is_wrong_with_a_register_by_itself(Defect defect) {
+    void the_linearization_search_alone_detects_register_defects(Defect defect) {
         for (long seed = 0; seed < SEEDS; seed++) {
             Sketch history = new Sketch();
             SimulatedObjects objects = new SimulatedObjects(seed, history);

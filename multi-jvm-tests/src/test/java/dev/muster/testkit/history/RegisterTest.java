@@ -13,28 +13,29 @@ class RegisterTest {
     private final Sketch history = new Sketch();
 
     @Test
-    void reads_beside_a_write_may_show_it_or_not_but_not_go_back() {
+    void reads_concurrent_with_a_write_may_see_it_or_not_but_never_regress() {
         history.write(1, 10, "a", "x").absent(2, 3, "b").read(4, 5, "b", "x").read(6, 7, "c", "x");
         assertValid(verdict());
 
         history.absent(8, 9, "b");
-        assertViolated(verdict()).contains("register r", "#5 b read r (8..9 ns) ok absent fits nowhere before its end");
+        assertViolated(verdict())
+                .contains("register r", "#5 b read r (8..9 ns) ok absent cannot be ordered before its end");
     }
 
     @Test
-    void the_evidence_has_the_longest_order_that_fits() {
+    void the_evidence_contains_the_longest_valid_order() {
         history.write(1, 2, "a", "x").read(3, 4, "b", "x").write(5, 6, "a", "y").read(7, 8, "b", "x");
 
         assertViolated(verdict())
-                .contains("#4 b read r (7..8 ns) ok value x fits nowhere")
+                .contains("#4 b read r (7..8 ns) ok value x cannot be ordered")
                 .contains("has 3 operations: #1 a write r x (1..2 ns) ok done, #2", "#3 a write r y");
     }
 
     @Test
-    void the_evidence_says_if_nothing_fits() {
+    void the_evidence_reports_when_no_operation_can_be_ordered() {
         history.read(1, 2, "a", "x");
 
-        assertViolated(verdict()).contains("nothing fits before it");
+        assertViolated(verdict()).contains("no operation can be ordered before it");
     }
 
     @Test
@@ -75,14 +76,14 @@ class RegisterTest {
 
         Sketch both = new Sketch().write(1, 2, "a", "x").ok(3, 8, "a", swap("x", "y"), new Result.Swapped());
         both.ok(3, 8, "b", swap("x", "z"), new Result.Swapped());
-        assertViolated(Checks.registers(both.transcript(), STATES)).contains("swapped fits nowhere");
+        assertViolated(Checks.registers(both.transcript(), STATES)).contains("swapped cannot be ordered");
     }
 
     @Test
-    void a_mismatch_where_the_expected_value_stood_all_the_time_is_found() {
+    void detects_a_mismatch_while_the_register_held_the_expected_value() {
         history.write(1, 2, "a", "x").ok(3, 4, "a", swap("x", "y"), new Result.Mismatch());
 
-        assertViolated(verdict()).contains("mismatch fits nowhere");
+        assertViolated(verdict()).contains("mismatch cannot be ordered");
     }
 
     @Test
@@ -103,7 +104,7 @@ class RegisterTest {
     }
 
     @Test
-    void registers_are_judged_one_by_one() {
+    void registers_are_checked_independently() {
         history.write(1, 2, "a", "x")
                 .ok(3, 4, "a", new Operation.RegisterRead("other"), new Result.Value(null))
                 .read(5, 6, "a", "x");
@@ -112,7 +113,7 @@ class RegisterTest {
     }
 
     @Test
-    void the_bound_on_states_leaves_the_check_undecided_and_that_is_no_success() {
+    void exceeding_the_state_limit_is_inconclusive_and_not_a_success() {
         for (int i = 0; i < 12; i++) {
             history.write(1, 100, "c" + i, "v" + i);
         }
@@ -127,7 +128,7 @@ class RegisterTest {
     }
 
     @Test
-    void a_bound_of_no_states_is_refused() {
+    void a_state_limit_of_zero_is_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Checks.registers(history.transcript(), 0))
                 .withMessage("maxStates must be 1 or more, was 0");

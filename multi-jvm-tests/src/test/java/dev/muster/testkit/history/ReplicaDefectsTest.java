@@ -32,7 +32,7 @@ class ReplicaDefectsTest {
     }
 
     @Test
-    void replicas_that_are_late_are_not_linearizable() {
+    void lagging_replicas_are_not_linearizable() {
         Sketch history = new Sketch();
         SimulatedReplicas replicas = new SimulatedReplicas(1, history);
         replicas.run(STEPS);
@@ -42,7 +42,7 @@ class ReplicaDefectsTest {
     }
 
     @Test
-    void a_replica_that_forgets_is_found() {
+    void detects_a_replica_that_loses_updates() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Sketch history = new Sketch();
             SimulatedReplicas replicas = new SimulatedReplicas(seed, history);
@@ -59,7 +59,7 @@ class ReplicaDefectsTest {
     }
 
     @Test
-    void a_replica_that_brings_back_what_was_removed_is_found() {
+    void detects_a_replica_that_resurrects_removed_elements() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Sketch history = new Sketch();
             SimulatedReplicas replicas = new SimulatedReplicas(seed, history);

@@ -2,7 +2,7 @@ package dev.muster.testkit.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.testkit.history.SubsetSums.Reach;
+import dev.muster.testkit.history.SubsetSums.Reachability;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,9 +20,9 @@ class SubsetSumsTest {
             }
             long target = random.nextLong(-20, 21);
 
-            Reach expected = isSum(deltas, target) ? Reach.REACHABLE : Reach.UNREACHABLE;
+            Reachability expected = isSum(deltas, target) ? Reachability.REACHABLE : Reachability.UNREACHABLE;
 
-            assertThat(SubsetSums.reach(deltas, target))
+            assertThat(SubsetSums.reachability(deltas, target))
                     .as("seed %d: %s, %d", seed, deltas, target)
                     .isEqualTo(expected);
         }
@@ -32,20 +32,20 @@ class SubsetSumsTest {
     void thousands_of_equal_deltas_are_exact() {
         List<Long> deltas = Collections.nCopies(5_000, 3L);
 
-        assertThat(SubsetSums.reach(deltas, 15_000)).isEqualTo(Reach.REACHABLE);
-        assertThat(SubsetSums.reach(deltas, 14_999)).isEqualTo(Reach.UNREACHABLE);
-        assertThat(SubsetSums.reach(deltas, 15_003)).isEqualTo(Reach.UNREACHABLE);
+        assertThat(SubsetSums.reachability(deltas, 15_000)).isEqualTo(Reachability.REACHABLE);
+        assertThat(SubsetSums.reachability(deltas, 14_999)).isEqualTo(Reachability.UNREACHABLE);
+        assertThat(SubsetSums.reachability(deltas, 15_003)).isEqualTo(Reachability.UNREACHABLE);
     }
 
     @Test
-    void too_many_sums_are_held_against_the_range() {
+    void falls_back_to_the_range_when_there_are_too_many_sums() {
         List<Long> deltas = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             deltas.add(1L << i);
         }
 
-        assertThat(SubsetSums.reach(deltas, 12_345)).isEqualTo(Reach.IN_RANGE);
-        assertThat(SubsetSums.reach(deltas, -1)).isEqualTo(Reach.UNREACHABLE);
+        assertThat(SubsetSums.reachability(deltas, 12_345)).isEqualTo(Reachability.IN_RANGE);
+        assertThat(SubsetSums.reachability(deltas, -1)).isEqualTo(Reachability.UNREACHABLE);
     }
 
     private static boolean isSum(List<Long> deltas, long target) {

@@ -11,7 +11,7 @@ class TranscriptTest {
     private static final String ODD = " a\tb\nc%d\u00e9\ud800\u2028%0041 ";
 
     @Test
-    void every_kind_of_event_survives_the_text_form() {
+    void every_kind_of_event_round_trips_through_the_text_format() {
         Transcript transcript = everything();
 
         assertThat(Transcript.parse(transcript.text())).isEqualTo(transcript);
@@ -52,7 +52,7 @@ class TranscriptTest {
     }
 
     @Test
-    void a_line_that_is_no_event_is_named() {
+    void a_malformed_line_is_identified_in_the_error() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Transcript.parse("muster-history 1\n12 jumped high\nend 1 complete\n"))
                 .withMessage("line 2: the kind of an event must be a known one, was jumped: 12 jumped high");
@@ -65,7 +65,7 @@ class TranscriptTest {
     }
 
     @Test
-    void another_file_and_a_wrong_count_are_refused() {
+    void rejects_a_wrong_header_and_a_wrong_event_count() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Transcript.parse("hello"))
                 .withMessage("the first line must be \"muster-history 1\", was \"hello\"");
@@ -75,7 +75,7 @@ class TranscriptTest {
     }
 
     @Test
-    void an_end_without_a_start_and_a_result_of_another_kind_are_refused() {
+    void rejects_an_end_without_a_start_and_a_result_of_the_wrong_type() {
         Event start = new Event.Invoked(1, 1, "c", new Operation.RegisterRead("r"));
         Event end = new Event.Ended(2, 1, new Outcome.Ok(new Result.Count(3)));
 
@@ -84,14 +84,14 @@ class TranscriptTest {
                 .withMessageContaining("an end must have one start");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Transcript(List.of(start, end), Extent.COMPLETE))
-                .withMessageContaining("the result must answer");
+                .withMessageContaining("the result must match");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Transcript(List.of(start, start), Extent.COMPLETE))
                 .withMessageContaining("a number must start once");
     }
 
     @Test
-    void a_part_has_the_operations_and_observations_of_its_objects() {
+    void only_keeps_the_operations_and_observations_of_the_selected_objects() {
         Sketch history = new Sketch().write(1, 2, "c", "x").add(3, 4, "c", 1).settled(5);
         history.seen(new Event.Activated(6, "n", "r", "i", null)).seen(new Event.Activated(7, "n", "k", "i", null));
 

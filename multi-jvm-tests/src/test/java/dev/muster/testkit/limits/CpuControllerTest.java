@@ -25,7 +25,7 @@ class CpuControllerTest {
     }
 
     @Test
-    void version_1_is_found_at_the_own_group_below_the_mount_of_the_cpu_controller() throws IOException {
+    void finds_version_1_at_the_own_group_under_the_cpu_mount() throws IOException {
         Path own = Files.createDirectories(mount.resolve("builds/7"));
         write("mountinfo", """
                 30 25 0:26 / /sys/fs/cgroup ro,nosuid - tmpfs tmpfs ro,mode=755
@@ -36,11 +36,11 @@ class CpuControllerTest {
 
         CpuController found = CpuController.find(self);
 
-        assertThat(found).isEqualTo(new CpuController(CpuController.Version.V1, own));
+        assertThat(found).isEqualTo(new CpuController(CpuController.CgroupVersion.V1, own));
         found.limit(own, 0.1);
         assertThat(own.resolve("cpu.cfs_period_us")).hasContent("100000");
         assertThat(own.resolve("cpu.cfs_quota_us")).hasContent("10000");
-        found.lift(own);
+        found.removeLimit(own);
         assertThat(own.resolve("cpu.cfs_quota_us")).hasContent("-1");
     }
 
@@ -64,10 +64,10 @@ class CpuControllerTest {
 
         CpuController found = CpuController.find(self);
 
-        assertThat(found).isEqualTo(new CpuController(CpuController.Version.V2, delegated));
+        assertThat(found).isEqualTo(new CpuController(CpuController.CgroupVersion.V2, delegated));
         found.limit(delegated, 1.5);
         assertThat(delegated.resolve("cpu.max")).hasContent("150000 100000");
-        found.lift(delegated);
+        found.removeLimit(delegated);
         assertThat(delegated.resolve("cpu.max")).hasContent("max 100000");
     }
 
@@ -79,7 +79,7 @@ class CpuControllerTest {
 
         assertThatThrownBy(() -> CpuController.find(self))
                 .isInstanceOf(TestAbortedException.class)
-                .hasMessageContaining("lets no test limit processor time")
+                .hasMessageContaining("CPU limits are not available on this machine")
                 .hasMessageContaining("needs a writable /sys/fs/cgroup");
     }
 
@@ -89,7 +89,7 @@ class CpuControllerTest {
     }
 
     @Test
-    void lines_that_are_no_mounts_are_passed_over() throws IOException {
+    void ignores_lines_that_are_not_mounts() throws IOException {
         write("mountinfo", "\nnonsense\n1 2 3 4 5 6 - cgroup\n- - -\n");
         write("cgroup", "\nnonsense\n1:2\n");
 

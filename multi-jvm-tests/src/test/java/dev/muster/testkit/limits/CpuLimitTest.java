@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.testkit.process.Conductor;
 import dev.muster.testkit.process.Conductors;
+import dev.muster.testkit.process.JvmLaunchSpec;
 import dev.muster.testkit.process.JvmProcess;
-import dev.muster.testkit.process.Launch;
 import dev.muster.testkit.process.ProcessGoneException;
 import dev.muster.testkit.process.Tally;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ class CpuLimitTest {
         long beginNanos = System.nanoTime();
         process.call(tally -> Tally.work(WORK_NANOS), PATIENCE);
         Duration limited = Duration.ofNanos(System.nanoTime() - beginNanos);
-        process.unlimitCpu();
+        process.removeCpuLimit();
         long throttledBefore = periodsThrottled(process);
         process.call(tally -> Tally.work(WORK_NANOS), PATIENCE);
 
@@ -70,10 +70,10 @@ class CpuLimitTest {
         CpuController.find(Path.of("/proc/self")); // aborts here, and not in the other JVM, where there is none
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
+                conductor.launch(JvmLaunchSpec.of("middle", logs.resolve("middle.log")), Conductor::open);
         Path group = Path.of(middle.<String>call(
                 inner -> {
-                    JvmProcess<Tally> limited = inner.launch(Launch.of("n1", Path.of(log)), Tally::new);
+                    JvmProcess<Tally> limited = inner.launch(JvmLaunchSpec.of("n1", Path.of(log)), Tally::new);
                     limited.limitCpu(0.05);
                     return groupOf(limited).toString();
                 },
@@ -91,7 +91,7 @@ class CpuLimitTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {0, 0.0099, -1, 64.1, Double.NaN, Double.POSITIVE_INFINITY})
-    void a_share_out_of_range_is_refused(double share) throws Exception {
+    void a_share_out_of_range_is_rejected(double share) throws Exception {
         JvmProcess<Tally> process = launch();
 
         assertThatThrownBy(() -> process.limitCpu(share))
@@ -100,7 +100,7 @@ class CpuLimitTest {
     }
 
     private JvmProcess<Tally> launch() throws Exception {
-        return conductor.launch(Launch.of("n1", logs.resolve("n1.log")), Tally::new);
+        return conductor.launch(JvmLaunchSpec.of("n1", logs.resolve("n1.log")), Tally::new);
     }
 
     private static Path groupOf(JvmProcess<Tally> process) {

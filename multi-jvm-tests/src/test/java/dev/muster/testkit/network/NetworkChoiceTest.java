@@ -23,14 +23,14 @@ class NetworkChoiceTest {
     private final Small machine = new Small();
 
     @Test
-    void the_first_network_that_the_machine_has_is_chosen() {
+    void selects_the_first_available_network() {
         machine.has = EnumSet.of(NetworkMode.PROXY, NetworkMode.FILTER);
 
         assertThat(chosen(ANY, Set.of(FaultKind.PARTITION))).isEqualTo(NetworkMode.PROXY);
     }
 
     @Test
-    void a_network_that_cannot_do_what_is_needed_is_closed_and_left_for_the_next() {
+    void closes_a_network_that_lacks_a_required_fault_and_tries_the_next() {
         machine.has = EnumSet.allOf(NetworkMode.class);
         machine.cannotLose = EnumSet.of(NetworkMode.NAMESPACES);
 
@@ -39,53 +39,51 @@ class NetworkChoiceTest {
     }
 
     @Test
-    void where_none_can_each_says_why() {
+    void reports_the_reason_for_each_mode_when_none_is_suitable() {
         machine.has = EnumSet.of(NetworkMode.PROXY, NetworkMode.NFTABLES);
         machine.cannotLose = EnumSet.of(NetworkMode.PROXY);
         machine.refuses = EnumSet.of(NetworkMode.NFTABLES);
 
-        NetworkChoice choice = NetworkChoice.of(
+        NetworkChoice choice = NetworkChoice.select(
                 List.of(NetworkMode.NAMESPACES, NetworkMode.NFTABLES, NetworkMode.PROXY),
                 EnumSet.of(FaultKind.LOSS),
                 machine);
 
-        assertThat(((NetworkChoice.Nothing) choice).sentence(EnumSet.of(FaultKind.LOSS)))
-                .isEqualTo("no network of this machine can do what the test declares, [LOSS]: "
-                        + "namespaces: it is not installed; "
-                        + "nftables: it could not be set up: no more room; "
-                        + "proxy: it cannot do LOSS, because streams lose nothing; "
-                        + "filter: it was not asked for");
+        assertThat(((NetworkChoice.Unavailable) choice).message(EnumSet.of(FaultKind.LOSS)))
+                .isEqualTo("no network mode on this machine supports the declared faults [LOSS]: namespaces: it "
+                        + "is not installed; nftables: it could not be set up: no more room; proxy: it does "
+                        + "not support LOSS, because streams lose nothing; filter: it was not requested");
         assertThat(machine.open).isEmpty();
     }
 
     @Test
-    void the_user_may_ask_for_one_of_those_that_the_test_allows() {
+    void the_user_may_request_one_of_the_modes_that_the_test_allows() {
         List<NetworkMode> rooted = List.of(NetworkMode.NAMESPACES, NetworkMode.NFTABLES);
 
-        assertThat(NetworkChoice.asked(List.of(), "auto")).isEqualTo(ANY);
-        assertThat(NetworkChoice.asked(rooted, "auto")).isEqualTo(rooted);
-        assertThat(NetworkChoice.asked(rooted, "Nftables")).containsExactly(NetworkMode.NFTABLES);
-        assertThat(NetworkChoice.asked(rooted, "proxy")).isEmpty();
-        assertThatThrownBy(() -> NetworkChoice.asked(rooted, "tokenring"))
+        assertThat(NetworkChoice.candidateModes(List.of(), "auto")).isEqualTo(ANY);
+        assertThat(NetworkChoice.candidateModes(rooted, "auto")).isEqualTo(rooted);
+        assertThat(NetworkChoice.candidateModes(rooted, "Nftables")).containsExactly(NetworkMode.NFTABLES);
+        assertThat(NetworkChoice.candidateModes(rooted, "proxy")).isEmpty();
+        assertThatThrownBy(() -> NetworkChoice.candidateModes(rooted, "tokenring"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("cluster.network must be auto, namespaces, nftables, proxy or filter, was 'tokenring'");
     }
 
     private NetworkMode chosen(List<NetworkMode> asked, Set<FaultKind> kinds) {
-        return ((NetworkChoice.Chosen) NetworkChoice.of(asked, kinds, machine))
+        return ((NetworkChoice.Selected) NetworkChoice.select(asked, kinds, machine))
                 .network()
                 .mode();
     }
 
     /** A machine with networks that do nothing. */
-    private static final class Small implements NetworkChoice.Machine {
+    private static final class Small implements NetworkChoice.NetworkProvider {
         private final List<NetworkMode> open = new ArrayList<>();
         private Set<NetworkMode> has = Set.of();
         private Set<NetworkMode> cannotLose = Set.of();
         private Set<NetworkMode> refuses = Set.of();
 
         @Override
-        public Optional<String> unavailable(NetworkMode mode) {
+        public Optional<String> unavailableReason(NetworkMode mode) {
             return has.contains(mode) ? Optional.empty() : Optional.of("it is not installed");
         }
 

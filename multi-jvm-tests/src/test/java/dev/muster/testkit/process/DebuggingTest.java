@@ -69,10 +69,11 @@ class DebuggingTest {
     }
 
     @Test
-    void a_jvm_that_is_debugged_itself_knows_it_and_keeps_the_debugger_from_what_it_starts() throws Exception {
-        int port = Debugging.port();
-        Launch launch = Launch.of("middle", logs.resolve("middle.log"))
-                .withPlacement(Placement.HERE.withVariable("JAVA_TOOL_OPTIONS", Debugging.flag(port)));
+    void a_debugged_jvm_detects_its_debugger_and_does_not_pass_it_to_children() throws Exception {
+        int port = Debugging.findFreePort();
+        JvmLaunchSpec launch = JvmLaunchSpec.of("middle", logs.resolve("middle.log"))
+                .withProcessEnvironment(
+                        ProcessEnvironment.INHERITED.withVariable("JAVA_TOOL_OPTIONS", Debugging.jdwpFlag(port)));
         String log = logs.resolve("n1.log").toString();
         try (Conductor conductor = Conductor.open()) {
             CompletableFuture<JvmProcess<Conductor>> launched =
@@ -80,7 +81,7 @@ class DebuggingTest {
             resume(port);
             JvmProcess<Conductor> middle = launched.get(2, TimeUnit.MINUTES);
 
-            assertThat(middle.<Boolean>call(inner -> Debugging.isOn(), Until.PATIENCE))
+            assertThat(middle.<Boolean>call(inner -> Debugging.isActive(), Until.PATIENCE))
                     .isTrue();
             assertThat(middle.<Long>call(inner -> pidOf(inner, "n1", log), Until.PATIENCE))
                     .isPositive();
@@ -99,39 +100,42 @@ class DebuggingTest {
                 "-Dnode.options=-agentlib:jdwp=transport=dt_socket,address=localhost:5005     | false",
                 "-Xmx256m                                                                     | false"
             })
-    void a_jvm_that_waits_for_its_debugger_has_one_and_one_that_only_listens_has_none(String option, boolean has) {
+    void a_jvm_counts_as_debugged_if_it_waits_for_a_debugger_but_not_if_it_only_listens(String option, boolean has) {
         assertThat(Debugging.hasDebugger(List.of("-ea", option))).isEqualTo(has);
     }
 
     @Test
-    void it_is_off_unless_the_property_names_a_process() {
-        assertThat(Debugging.isOn()).isFalse();
-        assertThat(Debugging.isOn("n1")).isFalse();
-        assertThat(Debugging.patience(Until.PATIENCE)).isEqualTo(Until.PATIENCE);
+    void debugging_is_off_unless_the_property_names_a_process() {
+        assertThat(Debugging.isActive()).isFalse();
+        assertThat(Debugging.isEnabledFor("n1")).isFalse();
+        assertThat(Debugging.effectiveTimeout(Until.PATIENCE)).isEqualTo(Until.PATIENCE);
     }
 
     @Test
-    void in_a_network_of_its_own_the_way_there_is_printed() {
-        Launch launch = Launch.of("n2", logs.resolve("n2.log"))
-                .withPlacement(new Placement(List.of("nsenter", "--net", "--target", "1", "--"), Map.of()));
+    void prints_how_to_attach_to_a_process_in_a_network_namespace() {
+        JvmLaunchSpec launch = JvmLaunchSpec.of("n2", logs.resolve("n2.log"))
+                .withProcessEnvironment(
+                        new ProcessEnvironment(List.of("nsenter", "--net", "--target", "1", "--"), Map.of()));
 
-        assertThat(Debugging.invitation(launch, 4711, 5005))
+        assertThat(Debugging.attachInstructions(launch, 4711, 5005))
                 .startsWith("n2 waits for a debugger at 127.0.0.1:5005 in its own network")
                 .contains("nsenter --net --target 4711 -- jdb -attach 127.0.0.1:5005", "socat TCP-LISTEN:5005");
     }
 
     /** A conductor in another JVM, where two nodes are to be debugged. */
-    private Launch named(List<String> said) {
-        return Launch.of("middle", logs.resolve("middle.log"))
+    private JvmLaunchSpec named(List<String> said) {
+        return JvmLaunchSpec.of("middle", logs.resolve("middle.log"))
                 .withFlags(List.of("-D" + Debugging.PROPERTY + "=n2, n7"))
-                .withOutput((process, nanos, line) -> said.add(line));
+                .withOutputListener((process, nanos, line) -> said.add(line));
     }
 
     private static long pidOf(Conductor conductor, String name, String log) throws Exception {
-        return conductor.launch(Launch.of(name, Path.of(log)), Tally::new).pid();
+        return conductor
+                .launch(JvmLaunchSpec.of(name, Path.of(log)), Tally::new)
+                .pid();
     }
 
-    private static JvmProcess<Conductor> launchMiddle(Conductor conductor, Launch launch) {
+    private static JvmProcess<Conductor> launchMiddle(Conductor conductor, JvmLaunchSpec launch) {
         try {
             return conductor.launch(launch, Conductor::open);
         } catch (IOException | InterruptedException failure) {

@@ -3,9 +3,9 @@ package dev.muster.testkit.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.faults.machine.Program;
+import dev.muster.faults.machine.SystemProgram;
 import dev.muster.harness.LogTail;
-import dev.muster.testkit.control.FrameChannel;
+import dev.muster.testkit.control.ControlChannel;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +48,7 @@ class JvmProcessTest {
     }
 
     @Test
-    void what_a_call_throws_arrives_with_the_stack_and_the_cause_from_there() throws Exception {
+    void a_remote_exception_arrives_with_its_stack_trace_and_cause() throws Exception {
         JvmProcess<Tally> process = launch("n1");
 
         assertThatThrownBy(() -> process.call(
@@ -65,15 +65,15 @@ class JvmProcessTest {
     }
 
     @Test
-    void a_result_that_cannot_travel_is_refused_and_the_process_stays_usable() throws Exception {
+    void an_unsendable_result_is_rejected_and_the_process_stays_usable() throws Exception {
         JvmProcess<Tally> process = launch("n1");
 
         assertThatThrownBy(() -> process.call(tally -> List.of(tally), PATIENCE))
                 .isInstanceOf(RemoteCallException.class)
                 .hasMessageContaining("an element of it is a " + Tally.class.getName());
-        assertThatThrownBy(() -> process.call(tally -> new byte[FrameChannel.MAX_CONTENT_BYTES], PATIENCE))
+        assertThatThrownBy(() -> process.call(tally -> new byte[ControlChannel.MAX_CONTENT_BYTES], PATIENCE))
                 .isInstanceOf(RemoteCallException.class)
-                .hasMessageContaining("the most is " + FrameChannel.MAX_CONTENT_BYTES);
+                .hasMessageContaining("but the limit is  " + ControlChannel.MAX_CONTENT_BYTES);
 
         assertThat(process.<Long>call(tally -> tally.add(3), PATIENCE)).isEqualTo(3);
     }
@@ -138,22 +138,22 @@ class JvmProcessTest {
 
     @Test
     void a_target_that_does_not_start_fails_the_launch_with_its_reason_and_leaves_no_process() {
-        TargetStart<Tally> broken = () -> {
+        TargetFactory<Tally> broken = () -> {
             System.out.println("about to fail in " + ProcessHandle.current().pid());
             throw new IllegalArgumentException("no such port");
         };
 
-        assertThatThrownBy(() -> conductor.launch(Launch.of("n1", logs.resolve("n1.log")), broken))
+        assertThatThrownBy(() -> conductor.launch(JvmLaunchSpec.of("n1", logs.resolve("n1.log")), broken))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("n1 did not start: on n1: java.lang.IllegalArgumentException: no such port")
                 .hasMessageContaining("about to fail in");
-        assertThat(ProcessHandle.of(pidIn(LogTail.of(logs.resolve("n1.log"), 1))))
+        assertThat(ProcessHandle.of(pidIn(LogTail.readLastLines(logs.resolve("n1.log"), 1))))
                 .isEmpty();
     }
 
     @Test
     void a_booted_process_gets_its_target_when_it_is_started() throws Exception {
-        JvmProcess<Tally> process = conductor.boot(Launch.of("n1", logs.resolve("n1.log")));
+        JvmProcess<Tally> process = conductor.forkIdle(JvmLaunchSpec.of("n1", logs.resolve("n1.log")));
 
         assertThatThrownBy(() -> process.call(tally -> tally.add(1), PATIENCE))
                 .isInstanceOf(RemoteCallException.class)
@@ -166,7 +166,8 @@ class JvmProcessTest {
     @Test
     void a_process_that_ends_before_it_connects_fails_the_launch_with_its_output() {
         assertThatThrownBy(() -> conductor.launch(
-                        Launch.of("n1", logs.resolve("n1.log")).withFlags(List.of("-XX:NoSuchFlagInAnyVersion=1")),
+                        JvmLaunchSpec.of("n1", logs.resolve("n1.log"))
+                                .withFlags(List.of("-XX:NoSuchFlagInAnyVersion=1")),
                         Tally::new))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("NoSuchFlagInAnyVersion");
@@ -176,9 +177,11 @@ class JvmProcessTest {
     void the_death_of_the_conductor_leaves_no_process() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
+                conductor.launch(JvmLaunchSpec.of("middle", logs.resolve("middle.log")), Conductor::open);
         long grandchild = middle.call(
-                inner -> inner.launch(Launch.of("n1", Path.of(log)), Tally::new).pid(), PATIENCE);
+                inner -> inner.launch(JvmLaunchSpec.of("n1", Path.of(log)), Tally::new)
+                        .pid(),
+                PATIENCE);
         ProcessHandle handle = ProcessHandle.of(grandchild).orElseThrow();
 
         middle.signalKill();
@@ -188,7 +191,7 @@ class JvmProcessTest {
     }
 
     private JvmProcess<Tally> launch(String name) throws Exception {
-        return conductor.launch(Launch.of(name, logs.resolve(name + ".log")), Tally::new);
+        return conductor.launch(JvmLaunchSpec.of(name, logs.resolve(name + ".log")), Tally::new);
     }
 
     private static Object waitForever(Tally tally) throws InterruptedException {
@@ -235,7 +238,7 @@ class JvmProcessTest {
     }
 
     @Test
-    void an_interrupted_thread_kills_as_thoroughly_as_another_and_stays_interrupted() throws Exception {
+    void kill_completes_on_an_interrupted_thread_and_keeps_the_interrupt_flag() throws Exception {
         JvmProcess<Tally> process = launch("n1");
 
         Thread.currentThread().interrupt();
@@ -246,10 +249,10 @@ class JvmProcessTest {
     }
 
     @Test
-    void a_call_larger_than_a_socket_takes_times_out_on_a_process_that_was_stopped_from_outside() throws Exception {
+    void a_call_larger_than_the_socket_buffer_times_out_on_an_externally_stopped_process() throws Exception {
         JvmProcess<Tally> process = launch("n1");
         byte[] large = new byte[8 * 1024 * 1024];
-        Program.failure("sh", "-c", "kill -STOP " + process.pid());
+        SystemProgram.runAndGetError("sh", "-c", "kill -STOP " + process.pid());
 
         CompletableFuture<Throwable> call = CompletableFuture.supplyAsync(() -> {
             try {
@@ -264,12 +267,12 @@ class JvmProcessTest {
     }
 
     @Test
-    void a_failure_whose_message_is_larger_than_an_answer_arrives_shortened() throws Exception {
+    void a_failure_message_too_large_for_a_reply_is_truncated() throws Exception {
         JvmProcess<Tally> process = launch("n1");
 
         assertThatThrownBy(() -> process.call(
                         tally -> {
-                            throw new IllegalStateException("x".repeat(FrameChannel.MAX_CONTENT_BYTES + 1));
+                            throw new IllegalStateException("x".repeat(ControlChannel.MAX_CONTENT_BYTES + 1));
                         },
                         PATIENCE))
                 .isInstanceOf(RemoteCallException.class)
@@ -277,11 +280,11 @@ class JvmProcessTest {
     }
 
     @Test
-    void closing_the_conductor_ends_a_launch_that_is_under_way_and_leaves_no_folder() throws Exception {
+    void closing_the_conductor_aborts_a_launch_in_progress_and_leaves_no_directory() throws Exception {
         Path marker = logs.resolve("prefix");
-        Launch slow = Launch.of("n1", logs.resolve("n1.log"))
-                .withPlacement(
-                        new Placement(List.of("sh", "-c", "echo $$ > " + marker + "; exec sleep 600", "sh"), Map.of()));
+        JvmLaunchSpec slow = JvmLaunchSpec.of("n1", logs.resolve("n1.log"))
+                .withProcessEnvironment(new ProcessEnvironment(
+                        List.of("sh", "-c", "echo $$ > " + marker + "; exec sleep 600", "sh"), Map.of()));
         CompletableFuture<Throwable> launching = CompletableFuture.supplyAsync(() -> {
             try {
                 return new AssertionError(

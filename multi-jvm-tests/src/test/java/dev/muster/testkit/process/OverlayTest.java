@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.testkit.classpath.ClassFiles;
-import dev.muster.testkit.classpath.FolderJar;
-import dev.muster.testkit.classpath.Overlay;
+import dev.muster.testkit.classpath.ClassPathOverlay;
+import dev.muster.testkit.classpath.DirectoryJar;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,11 +27,11 @@ class OverlayTest {
                     long add(long amount) { return -amount; }
                     @Override public void close() {}
                 }""");
-        Overlay former = Overlay.of(List.of(folder.resolve("sources")), folder);
+        ClassPathOverlay former = ClassPathOverlay.of(List.of(folder.resolve("sources")), folder);
 
         try (Conductor conductor = Conductor.open()) {
             JvmProcess<Tally> process = conductor.launch(
-                    Launch.of("former", folder.resolve("former.log")).withOverlay(former), Tally::new);
+                    JvmLaunchSpec.of("former", folder.resolve("former.log")).withOverlay(former), Tally::new);
 
             assertThat(process.<Long>call(tally -> tally.add(3), Until.PATIENCE))
                     .isEqualTo(-3);
@@ -39,75 +39,80 @@ class OverlayTest {
     }
 
     @Test
-    void sources_that_do_not_compile_are_refused_with_the_words_of_the_compiler() throws IOException {
+    void sources_that_do_not_compile_are_rejected_with_the_compiler_output() throws IOException {
         write("sources/Cart.java", "final class Cart extends Nowhere {}");
 
-        assertThatThrownBy(() -> Overlay.of(List.of(folder.resolve("sources")), folder))
+        assertThatThrownBy(() -> ClassPathOverlay.of(List.of(folder.resolve("sources")), folder))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("Cart.java:1")
                 .hasMessageContaining("Nowhere");
     }
 
     @Test
-    void sources_may_use_jars_that_come_with_them_and_bring_resources() throws IOException {
+    void sources_may_use_bundled_jars_and_include_resources() throws IOException {
         write("library/Price.java", "class Price {}");
-        Path library =
-                Overlay.of(List.of(folder.resolve("library")), folder).jars().get(0);
+        Path library = ClassPathOverlay.of(List.of(folder.resolve("library")), folder)
+                .jars()
+                .get(0);
         write("sources/Cart.java", "final class Cart extends Price {}");
         write("sources/shop/names.txt", "tea");
         Path jars = Files.createDirectories(folder.resolve("jars"));
         Files.copy(library, jars.resolve("library.jar"));
 
-        Overlay both = Overlay.of(List.of(jars, folder.resolve("sources")), folder);
+        ClassPathOverlay both = ClassPathOverlay.of(List.of(jars, folder.resolve("sources")), folder);
 
         assertThat(both.classNames()).containsExactlyInAnyOrder("Cart.class", "Price.class");
-        assertThat(ClassFiles.hasAny(both.jars(), List.of("shop/names.txt"))).isTrue();
+        assertThat(ClassFiles.containsAny(both.jars(), List.of("shop/names.txt")))
+                .isTrue();
     }
 
     @Test
-    void an_archive_is_used_where_the_other_classes_are_only_in_folders_of_the_test() throws IOException {
+    void the_archive_is_used_if_the_overlay_shadows_only_test_directories() throws IOException {
         Path library = jar("library", "Library.class");
         Path test = jar("test", "Cart.class");
         Path former = jar("former", "Cart.class");
 
-        Startup startup = new Startup(List.of(library), List.of(test), FLAGS).under(overlay(former));
+        JvmStartupOptions startupOptions =
+                new JvmStartupOptions(List.of(library), List.of(test), FLAGS).withOverlay(overlay(former));
 
-        assertThat(startup).isEqualTo(new Startup(List.of(library), List.of(former, test), FLAGS));
+        assertThat(startupOptions).isEqualTo(new JvmStartupOptions(List.of(library), List.of(former, test), FLAGS));
     }
 
     @Test
-    void other_classes_of_an_archived_jar_come_first_and_without_the_archive() throws IOException {
+    void an_overlay_that_shadows_an_archived_jar_comes_first_and_disables_the_archive() throws IOException {
         Path application = jar("application", "Cart.class");
         Path test = jar("test", "CartIT.class");
         Path former = jar("former", "Cart.class");
 
-        Startup startup = new Startup(List.of(application), List.of(test), FLAGS).under(overlay(former));
+        JvmStartupOptions startupOptions =
+                new JvmStartupOptions(List.of(application), List.of(test), FLAGS).withOverlay(overlay(former));
 
-        assertThat(startup).isEqualTo(new Startup(List.of(), List.of(former, application, test), List.of()));
+        assertThat(startupOptions)
+                .isEqualTo(new JvmStartupOptions(List.of(), List.of(former, application, test), List.of()));
     }
 
     @Test
-    void what_is_replaced_is_left_out_but_never_the_kit() throws IOException {
-        String replaced = ClassFiles.nameOf(Tally.class);
+    void replaced_entries_are_removed_but_the_kit_is_kept() throws IOException {
+        String replaced = ClassFiles.resourceNameOf(Tally.class);
         Path library = jar("library", replaced, "New.class");
-        Path kit = jar("kit", replaced, ClassFiles.nameOf(Overlay.class));
+        Path kit = jar("kit", replaced, ClassFiles.resourceNameOf(ClassPathOverlay.class));
         Path former = jar("former", replaced);
 
-        Startup startup = new Startup(List.of(library), List.of(kit), FLAGS)
-                .under(overlay(former).insteadOf(List.of(Tally.class)));
+        JvmStartupOptions startupOptions = new JvmStartupOptions(List.of(library), List.of(kit), FLAGS)
+                .withOverlay(overlay(former).replacing(List.of(Tally.class)));
 
-        assertThat(startup).isEqualTo(new Startup(List.of(), List.of(former, kit), List.of()));
+        assertThat(startupOptions).isEqualTo(new JvmStartupOptions(List.of(), List.of(former, kit), List.of()));
     }
 
-    private static Overlay overlay(Path jar) {
-        return new Overlay(List.of(jar), List.of());
+    private static ClassPathOverlay overlay(Path jar) {
+        return new ClassPathOverlay(List.of(jar), List.of());
     }
 
     private Path jar(String name, String... files) throws IOException {
         for (String file : files) {
             write(name + "/" + file, name);
         }
-        return FolderJar.of(folder.resolve(name), folder).orElseThrow();
+        return DirectoryJar.getOrCreate(folder.resolve(name), folder).orElseThrow();
     }
 
     private void write(String file, String content) throws IOException {

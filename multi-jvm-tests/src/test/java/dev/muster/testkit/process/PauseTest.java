@@ -27,7 +27,7 @@ class PauseTest {
     private final Conductor conductor = Conductors.open();
 
     @Test
-    void every_thread_of_a_paused_process_stands_until_it_is_resumed() throws Exception {
+    void every_thread_of_a_paused_process_is_stopped_until_it_is_resumed() throws Exception {
         JvmProcess<Tally> process = launch();
         process.call(tally -> tally.add(4), PATIENCE);
 
@@ -44,7 +44,7 @@ class PauseTest {
     }
 
     @Test
-    void pausing_twice_and_resuming_twice_is_as_once() throws Exception {
+    void pause_and_resume_are_idempotent() throws Exception {
         JvmProcess<Tally> process = launch();
 
         process.pause();
@@ -56,11 +56,11 @@ class PauseTest {
     }
 
     @Test
-    void a_call_or_stop_of_a_paused_process_is_refused_at_once_and_tells_what_to_do() throws Exception {
+    void calling_or_stopping_a_paused_process_fails_immediately_with_the_remedy() throws Exception {
         JvmProcess<Tally> process = launch();
         process.pause();
 
-        String sentence = "n1 (pid " + process.pid() + ") is paused and cannot answer: resume it first";
+        String sentence = "n1 (pid " + process.pid() + ") is paused and cannot reply: resume it first";
         assertThatThrownBy(() -> process.call(tally -> tally.add(1), Duration.ofHours(1)))
                 .isInstanceOf(ProcessPausedException.class)
                 .hasMessage(sentence);
@@ -76,7 +76,7 @@ class PauseTest {
     }
 
     @Test
-    void a_call_under_way_when_the_pause_begins_is_answered_after_it() throws Exception {
+    void a_call_in_progress_when_a_pause_begins_completes_after_it() throws Exception {
         JvmProcess<Tally> process = launch();
         CompletableFuture<Long> running = CompletableFuture.supplyAsync(() -> totalFromThree(process));
         while (!process.threadDump(PATIENCE).contains("Tally.awaitTotal")) {
@@ -105,7 +105,7 @@ class PauseTest {
     }
 
     @Test
-    void the_end_of_the_conductor_ends_a_paused_process() throws Exception {
+    void closing_the_conductor_kills_a_paused_process() throws Exception {
         JvmProcess<Tally> process = launch();
         process.pause();
 
@@ -119,10 +119,10 @@ class PauseTest {
     void the_death_of_the_conductor_leaves_no_paused_process() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
-                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
+                conductor.launch(JvmLaunchSpec.of("middle", logs.resolve("middle.log")), Conductor::open);
         long grandchild = middle.call(
                 inner -> {
-                    JvmProcess<Tally> paused = inner.launch(Launch.of("n1", Path.of(log)), Tally::new);
+                    JvmProcess<Tally> paused = inner.launch(JvmLaunchSpec.of("n1", Path.of(log)), Tally::new);
                     paused.pause();
                     return paused.pid();
                 },
@@ -137,7 +137,7 @@ class PauseTest {
     }
 
     private JvmProcess<Tally> launch() throws Exception {
-        return conductor.launch(Launch.of("n1", logs.resolve("n1.log")), Tally::new);
+        return conductor.launch(JvmLaunchSpec.of("n1", logs.resolve("n1.log")), Tally::new);
     }
 
     private static long totalFromThree(JvmProcess<Tally> process) {

@@ -2,10 +2,10 @@ package dev.muster.testkit.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.harness.JvmOutputReader;
 import dev.muster.harness.LogTail;
-import dev.muster.harness.Output;
-import dev.muster.testkit.control.Delivery;
-import dev.muster.testkit.control.NodeOutput;
+import dev.muster.testkit.control.AsyncDeliveryQueue;
+import dev.muster.testkit.control.NonBlockingOutput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -33,7 +33,7 @@ class ProcessOutputTest {
     private final Conductor conductor = Conductors.open();
 
     @Test
-    void each_line_of_both_streams_is_stamped_told_and_in_the_log_in_its_order() throws Exception {
+    void lines_of_both_streams_are_timestamped_delivered_and_logged_in_order() throws Exception {
         JvmProcess<Tally> process = conductor.launch(listening(), Tally::new);
         long beforeNanos = System.nanoTime();
 
@@ -57,53 +57,55 @@ class ProcessOutputTest {
     }
 
     @Test
-    void a_line_without_end_is_broken() throws Exception {
+    void an_overlong_line_is_split() throws Exception {
         JvmProcess<Tally> process = conductor.launch(listening(), Tally::new);
 
         process.call(
                 tally -> {
-                    System.out.println("x".repeat(Output.MAX_LINE_BYTES + 5));
+                    System.out.println("x".repeat(JvmOutputReader.MAX_LINE_BYTES + 5));
                     return 0;
                 },
                 Until.PATIENCE);
 
         Until.holds("two pieces", () -> lines.size() >= 2);
-        assertThat(lines).extracting(line -> line.text().length()).containsExactly(Output.MAX_LINE_BYTES, 5);
+        assertThat(lines).extracting(line -> line.text().length()).containsExactly(JvmOutputReader.MAX_LINE_BYTES, 5);
     }
 
     @Test
-    void a_listener_that_stands_still_holds_up_neither_the_process_nor_the_log() throws Exception {
+    void a_blocked_listener_delays_neither_the_process_nor_the_log() throws Exception {
         Object never = new Object();
-        Launch launch = Launch.of("n1", logs.resolve("n1.log")).withOutput((name, nanos, text) -> {
-            synchronized (never) {
-                lines.add(new Line(name, nanos, text));
-            }
-        });
+        JvmLaunchSpec launch = JvmLaunchSpec.of("n1", logs.resolve("n1.log"))
+                .withOutputListener((name, nanos, text) -> {
+                    synchronized (never) {
+                        lines.add(new Line(name, nanos, text));
+                    }
+                });
         JvmProcess<Tally> process = conductor.launch(launch, Tally::new);
 
         synchronized (never) {
             process.call(tally -> Tally.say(20_000), Until.PATIENCE);
-            Until.holds("in the log", () -> LogTail.of(process.log(), 1).startsWith("line 19999 "));
+            Until.holds(
+                    "in the log", () -> LogTail.readLastLines(process.log(), 1).startsWith("line 19999 "));
         }
 
         Until.holds(
                 "the last line told",
                 () -> !lines.isEmpty() && lines.get(lines.size() - 1).text().startsWith("line 19999 "));
-        assertThat(lines).hasSizeLessThanOrEqualTo(Delivery.MAX_ITEMS + 2);
+        assertThat(lines).hasSizeLessThanOrEqualTo(AsyncDeliveryQueue.MAX_ITEMS + 2);
         assertThat(lines).anySatisfy(line -> assertThat(line.text()).contains("lines left out, see the log"));
     }
 
     @Test
-    void a_conductor_that_stands_still_does_not_hold_up_its_processes() throws Exception {
+    void a_stalled_conductor_does_not_block_its_processes() throws Exception {
         Path go = logs.resolve("go");
         Path done = logs.resolve("done");
         List<String> files =
                 List.of(go.toString(), done.toString(), logs.resolve("n1.log").toString());
         JvmProcess<Conductor> middle =
-                conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Conductor::open);
+                conductor.launch(JvmLaunchSpec.of("middle", logs.resolve("middle.log")), Conductor::open);
         middle.call(
                 inner -> {
-                    JvmProcess<Tally> talker = inner.launch(Launch.of("n1", Path.of(files.get(2))), Tally::new);
+                    JvmProcess<Tally> talker = inner.launch(JvmLaunchSpec.of("n1", Path.of(files.get(2))), Tally::new);
                     return talker.call(tally -> Tally.sayLater(files.get(0), files.get(1)), Until.PATIENCE);
                 },
                 Until.PATIENCE);
@@ -116,19 +118,20 @@ class ProcessOutputTest {
 
         assertThat(stoodStill).isTrue();
         Until.holds(
-                "all in the log", () -> LogTail.of(logs.resolve("n1.log"), 1).startsWith("line 19999 "));
+                "all in the log",
+                () -> LogTail.readLastLines(logs.resolve("n1.log"), 1).startsWith("line 19999 "));
         assertThat(middle.cpuTime()).isGreaterThan(Duration.ZERO);
     }
 
-    private Launch listening() {
-        return Launch.of("n1", logs.resolve("n1.log"))
-                .withOutput((name, nanos, text) -> lines.add(new Line(name, nanos, text)));
+    private JvmLaunchSpec listening() {
+        return JvmLaunchSpec.of("n1", logs.resolve("n1.log"))
+                .withOutputListener((name, nanos, text) -> lines.add(new Line(name, nanos, text)));
     }
 
     @Test
-    void a_process_whose_output_nobody_reads_any_more_does_not_write_about_that() throws Exception {
+    void a_process_does_not_log_write_failures_when_its_output_is_no_longer_read() throws Exception {
         AtomicInteger writes = new AtomicInteger();
-        NodeOutput output = new NodeOutput(new OutputStream() {
+        NonBlockingOutput output = new NonBlockingOutput(new OutputStream() {
             @Override
             public void write(int one) throws IOException {
                 writes.incrementAndGet();
@@ -136,7 +139,7 @@ class ProcessOutputTest {
             }
         });
         PrintStream before = System.err;
-        PrintStream stream = output.begin();
+        PrintStream stream = output.start();
         System.setErr(stream);
         try {
             stream.write('x');

@@ -69,12 +69,12 @@ class RemoteObjectTest {
 
     @BeforeEach
     void open() throws Exception {
-        process = conductor.launch(Launch.of("n1", logs.resolve("n1.log")), Tally::new);
+        process = conductor.launch(JvmLaunchSpec.of("n1", logs.resolve("n1.log")), Tally::new);
         counting = process.remote(Counting.class, TallyCounting::new, Until.PATIENCE);
     }
 
     @Test
-    void methods_run_on_one_object_there() throws Exception {
+    void methods_run_on_the_same_remote_object() throws Exception {
         assertThat(counting.add(3, Map.of("a", 1))).isEqualTo(3);
         assertThat(counting.add(4, Map.of())).isEqualTo(7);
         assertThat(counting.addTwice(1)).isEqualTo(8 + 9);
@@ -84,14 +84,14 @@ class RemoteObjectTest {
     }
 
     @Test
-    void what_a_method_throws_arrives_as_from_a_call() {
+    void an_exception_from_a_method_arrives_as_a_remote_call_exception() {
         assertThatThrownBy(() -> counting.add(-1, Map.of()))
                 .isInstanceOf(RemoteCallException.class)
                 .hasMessage("on n1: java.lang.IllegalArgumentException: amount must not be negative, was -1");
     }
 
     @Test
-    void an_argument_or_result_that_cannot_travel_is_refused_by_name() {
+    void an_unserializable_argument_or_result_is_rejected_by_name() {
         assertThatThrownBy(() -> counting.any(new Object()))
                 .isInstanceOf(RefusedCallException.class)
                 .hasMessageStartingWith("argument 1 (value) of Counting.any cannot be sent: it is a java.lang.Object");
@@ -101,7 +101,7 @@ class RemoteObjectTest {
     }
 
     @Test
-    void two_stand_ins_differ_and_say_where_they_are() throws Exception {
+    void two_proxies_are_unequal_and_name_their_process() throws Exception {
         Counting second = process.remote(Counting.class, TallyCounting::new, Until.PATIENCE);
 
         assertThat(List.of(second, counting).indexOf(counting)).isEqualTo(1);
@@ -110,7 +110,7 @@ class RemoteObjectTest {
     }
 
     @Test
-    void a_class_is_refused_and_so_is_a_factory_that_makes_nothing() {
+    void rejects_a_non_interface_type_and_a_factory_that_returns_null() {
         assertThatThrownBy(() -> process.remote(TallyCounting.class, TallyCounting::new, Until.PATIENCE))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("type must be an interface, was " + TallyCounting.class.getName());
@@ -120,7 +120,7 @@ class RemoteObjectTest {
     }
 
     @Test
-    void a_stand_in_of_a_killed_process_says_that_it_is_gone() {
+    void a_proxy_of_a_killed_process_throws_process_gone() {
         process.kill();
 
         assertThatThrownBy(() -> counting.pid()).isInstanceOf(ProcessGoneException.class);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.testkit.control.PushedEvent;
 import dev.muster.testkit.stall.Stall;
-import dev.muster.testkit.stall.Stalled;
+import dev.muster.testkit.stall.StallReport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,10 +23,10 @@ class StallWatchTest {
     private final Conductor conductor = Conductors.open();
 
     @Test
-    void a_process_stopped_by_somebody_else_is_seen_while_it_stands_and_in_its_length_after() throws Exception {
+    void an_external_stop_is_detected_while_it_lasts_and_measured_afterward() throws Exception {
         List<PushedEvent> events = new CopyOnWriteArrayList<>();
-        JvmProcess<Tally> process =
-                conductor.launch(Launch.of("n1", logs.resolve("n1.log")).withEvents(events::add), Tally::new);
+        JvmProcess<Tally> process = conductor.launch(
+                JvmLaunchSpec.of("n1", logs.resolve("n1.log")).withEventListener(events::add), Tally::new);
         // One that is stopped before its first beat has come is never missed.
         process.call(tally -> Tally.work(Duration.ofMillis(300).toNanos()), Until.PATIENCE);
         Until.holds("settled", () -> worstOf(process, System.nanoTime()).isZero());
@@ -41,14 +41,14 @@ class StallWatchTest {
         Duration stood = Duration.ofNanos(goOnNanos - beginNanos);
         Duration told = worstOf(process, beginNanos);
         assertThat(told).isBetween(Duration.ofSeconds(1), stood.plusSeconds(5));
-        assertThat(conductor.stalls().stretch(beginNanos)).isGreaterThanOrEqualTo(told);
+        assertThat(conductor.stallMonitor().totalStallTimeSince(beginNanos)).isGreaterThanOrEqualTo(told);
     }
 
     @Test
-    void a_pause_of_ours_is_no_stall_and_neither_is_a_limit_of_processor_time() throws Exception {
+    void injected_pauses_and_cpu_limits_do_not_count_as_stalls() throws Exception {
         List<PushedEvent> events = new CopyOnWriteArrayList<>();
-        JvmProcess<Tally> process =
-                conductor.launch(Launch.of("n1", logs.resolve("n1.log")).withEvents(events::add), Tally::new);
+        JvmProcess<Tally> process = conductor.launch(
+                JvmLaunchSpec.of("n1", logs.resolve("n1.log")).withEventListener(events::add), Tally::new);
         long beginNanos = System.nanoTime();
 
         process.pause();
@@ -60,16 +60,16 @@ class StallWatchTest {
         Duration afterPause = worstOf(process, beginNanos);
         process.limitCpu(0.01);
         process.call(tally -> Tally.work(Duration.ofMillis(20).toNanos()), Until.PATIENCE);
-        process.unlimitCpu();
+        process.removeCpuLimit();
 
         assertThat(afterPause).isLessThan(Duration.ofSeconds(1));
         assertThat(worstOf(process, beginNanos)).isLessThan(Duration.ofSeconds(1));
     }
 
     @Test
-    void a_conductor_stopped_with_all_its_processes_sees_it_when_all_go_on() throws Exception {
+    void a_conductor_stopped_with_all_its_processes_detects_the_stall_after_resuming() throws Exception {
         String log = logs.resolve("grandchild.log").toString();
-        JvmProcess<Nest> middle = conductor.launch(Launch.of("middle", logs.resolve("middle.log")), Nest::new);
+        JvmProcess<Nest> middle = conductor.launch(JvmLaunchSpec.of("middle", logs.resolve("middle.log")), Nest::new);
         long grandchild = middle.call(nest -> nest.launch(Path.of(log)), Until.PATIENCE);
         long beginNanos = System.nanoTime();
 
@@ -86,7 +86,7 @@ class StallWatchTest {
     }
 
     private static boolean isLong(PushedEvent event, Duration least) {
-        return event.value() instanceof Stalled stalled && stalled.lengthNanos() >= least.toNanos();
+        return event.value() instanceof StallReport stallReport && stallReport.lengthNanos() >= least.toNanos();
     }
 
     private static long stallMillis(JvmProcess<Nest> process, String source, long sinceNanos) {
@@ -99,9 +99,9 @@ class StallWatchTest {
 
     private Duration worstOf(JvmProcess<?> process, long sinceNanos) {
         return conductor
-                .stalls()
-                .worst(sinceNanos)
-                .filter(stall -> stall.source().equals(process.source()))
+                .stallMonitor()
+                .longestStallSince(sinceNanos)
+                .filter(stall -> stall.source().equals(process.stallSourceName()))
                 .map(Stall::length)
                 .orElse(Duration.ZERO);
     }
@@ -118,12 +118,12 @@ class StallWatchTest {
         private final Conductor conductor = Conductors.open();
 
         long launch(Path log) throws Exception {
-            return conductor.launch(Launch.of("n1", log), Tally::new).pid();
+            return conductor.launch(JvmLaunchSpec.of("n1", log), Tally::new).pid();
         }
 
         /** The longest stall since then if it is of that source, in milliseconds. */
         long stallMillis(String source, long sinceNanos) {
-            return conductor.stalls().all(sinceNanos).stream()
+            return conductor.stallMonitor().stallsSince(sinceNanos).stream()
                     .filter(stall -> stall.source().startsWith(source))
                     .mapToLong(stall -> stall.length().toMillis())
                     .max()

@@ -1,6 +1,6 @@
 package dev.muster.testkit.process;
 
-import dev.muster.testkit.control.Pushed;
+import dev.muster.testkit.control.EventPusher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -37,7 +37,7 @@ public final class Tally implements AutoCloseable {
     /** Adds one and pushes the total. */
     public long addAndPush() {
         long sum = add(1);
-        Pushed.event(sum);
+        EventPusher.push(sum);
         return sum;
     }
 

@@ -29,7 +29,7 @@ class WallClockTest {
     private final Conductor conductor = Conductors.open();
 
     @Test
-    void a_jump_is_in_force_when_the_call_returns_forward_and_back() throws Exception {
+    void forward_and_backward_jumps_are_in_effect_when_the_call_returns() throws Exception {
         JvmProcess<Tally> process = launch();
         Duration before = shift(process);
 
@@ -55,7 +55,7 @@ class WallClockTest {
     }
 
     @Test
-    void the_monotonic_clock_and_waits_by_it_do_not_feel_a_jump() throws Exception {
+    void a_jump_does_not_affect_the_monotonic_clock_or_timed_waits() throws Exception {
         JvmProcess<Tally> process = launch();
 
         process.clock().jump(Duration.ofDays(-30));
@@ -71,7 +71,7 @@ class WallClockTest {
     @Test
     void other_processes_and_this_one_keep_their_time() throws Exception {
         JvmProcess<Tally> moved = launch();
-        JvmProcess<Tally> other = conductor.launch(Launch.of("n2", folder.resolve("n2.log")), Tally::new);
+        JvmProcess<Tally> other = conductor.launch(JvmLaunchSpec.of("n2", folder.resolve("n2.log")), Tally::new);
         Instant begin = Instant.now();
 
         moved.clock().jump(Duration.ofDays(400));
@@ -80,11 +80,11 @@ class WallClockTest {
         assertThat(Duration.between(begin, Instant.now())).isLessThan(Duration.ofDays(1));
         assertThatThrownBy(other::clock)
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("the clock of n2 can be set only if it was launched with Equipment.CLOCK, was not");
+                .hasMessage("The clock of n2 can be set only if it was launched with LaunchFeature.CLOCK");
     }
 
     @Test
-    void a_paused_process_has_the_new_time_when_it_goes_on() throws Exception {
+    void a_paused_process_reads_the_new_time_after_resuming() throws Exception {
         JvmProcess<Tally> process = launch();
         process.pause();
 
@@ -100,24 +100,25 @@ class WallClockTest {
     @ParameterizedTest
     @CsvSource({"PT0S, +0.000", "PT1.5S, +1.500", "PT-1.5S, -1.500", "P1D, +86400.000", "PT-0.001S, -0.001"})
     void an_offset_is_written_in_seconds_with_a_sign(Duration offset, String text) {
-        assertThat(WallClock.text(offset)).isEqualTo(text);
+        assertThat(WallClock.formatOffset(offset)).isEqualTo(text);
     }
 
     @Test
-    void the_library_is_found_in_a_folder_of_the_architecture_or_not_at_all() throws IOException {
+    void finds_the_library_in_an_architecture_directory_or_returns_empty() throws IOException {
         Path library = folder.resolve("x86_64-linux-gnu/faketime/libfaketimeMT.so.1");
-        assertThat(WallClock.library(List.of(folder, folder.resolve("missing"))))
+        assertThat(WallClock.findLibrary(List.of(folder, folder.resolve("missing"))))
                 .isEmpty();
 
         Files.createDirectories(library.getParent());
         Files.createFile(library);
 
-        assertThat(WallClock.library(List.of(folder.resolve("missing"), folder)))
+        assertThat(WallClock.findLibrary(List.of(folder.resolve("missing"), folder)))
                 .contains(library);
     }
 
     private JvmProcess<Tally> launch() throws Exception {
-        return conductor.launch(Launch.of("n1", folder.resolve("n1.log")).withEquipment(Equipment.CLOCK), Tally::new);
+        return conductor.launch(
+                JvmLaunchSpec.of("n1", folder.resolve("n1.log")).withFeatures(LaunchFeature.CLOCK), Tally::new);
     }
 
     private static Duration shift(JvmProcess<Tally> process) throws Exception {

@@ -4,22 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import dev.muster.cassandra.BuildServer;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs with the class path that this artefact gives. */
+/** Runs with the class path that this artifact gives. */
 @Tag("slow")
 class OnlyCassandraTest {
     @Test
-    void a_node_stores_states_and_events_there() throws Exception {
-        CassandraServer.obstacle().ifPresent(reason -> abort(reason));
+    void a_node_stores_states_and_events_in_cassandra() throws Exception {
+        CassandraServer.findJavaIncompatibility().ifPresent(reason -> abort(reason));
         Node.Builder storing = Node.named("demo")
-                .cassandra(CassandraServer.DATACENTER, BuildServer.find().address())
+                .cassandra(
+                        CassandraServer.DATACENTER,
+                        SharedCassandraServer.findOrStart().address())
                 .settings(Map.of(
                         "muster.persistence.cassandra.keyspace",
                         "only_" + System.currentTimeMillis(),
@@ -39,7 +41,7 @@ class OnlyCassandraTest {
     }
 
     @Test
-    void a_node_that_is_left_at_the_default_store_is_told_both_ways_out() {
+    void a_node_with_the_default_store_fails_and_names_both_remedies() {
         assertThatThrownBy(() -> Node.named("demo").coordination().start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageEndingWith("add the dependency dev.muster:muster-sqlite, or set muster.store to cassandra");

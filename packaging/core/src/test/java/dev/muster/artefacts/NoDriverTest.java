@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs with the class path that this artefact gives. */
+/** Runs with the class path that this artifact gives. */
 class NoDriverTest {
     @TempDir
     private Path folder;
@@ -45,11 +45,11 @@ class NoDriverTest {
     }
 
     @Test
-    void a_node_that_needs_a_store_names_the_artefact_and_leaves_nothing_behind() {
+    void a_node_that_needs_a_store_names_the_missing_artifact_and_leaves_nothing_behind() {
         assertThatThrownBy(() -> echoes().coordination().start())
                 .isInstanceOf(StartFailure.class)
-                .hasMessage("this node stores something, and muster.store is sqlite, whose driver is not on the class"
-                        + " path; add the dependency dev.muster:muster-sqlite");
+                .hasMessage("this node needs a store, and muster.store is sqlite, whose driver is not on the "
+                        + "class path; add the dependency dev.muster:muster-sqlite");
         assertThatThrownBy(() -> echoes().durableKeys("*")
                         .cassandra("dc1", "127.0.0.1:9042")
                         .start())

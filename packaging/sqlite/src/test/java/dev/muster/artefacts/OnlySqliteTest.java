@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs with the class path that this artefact gives. */
+/** Runs with the class path that this artifact gives. */
 class OnlySqliteTest {
     @Test
-    void what_one_node_has_stored_the_next_one_finds(@TempDir Path data) {
+    void a_restarted_node_finds_the_stored_data(@TempDir Path data) {
         Node.Builder storing = Node.named("demo").data(data).coordination().durableKeys("*");
         try (Node node = storing.start()) {
             node.cells().get("colour", String.class).set("blue");
@@ -26,7 +26,7 @@ class OnlySqliteTest {
     }
 
     @Test
-    void a_node_that_is_set_to_cassandra_names_the_artefact() {
+    void a_node_configured_for_cassandra_names_the_missing_artifact() {
         Node.Builder storing = Node.named("demo").coordination().cassandra("dc1", "127.0.0.1:9042");
 
         assertThatThrownBy(storing::start)

@@ -7,10 +7,10 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.index.Follower;
+import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.IndexEntry;
-import dev.muster.persistence.cassandra.index.LogPlace;
-import dev.muster.persistence.plugin.Stripe;
+import dev.muster.persistence.cassandra.index.IndexFollower;
+import dev.muster.persistence.plugin.SliceStripe;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,8 +26,8 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The event log of the Cassandra journal. It finds the seconds in which a type has stored events ({@link Follower}), then their
- * index entries, then the events ({@link EntryReader}). The last two steps run in parallel and keep the order. It stays about a
+ * The event log of the Cassandra journal. It finds the seconds in which a type has stored events ({@link IndexFollower}), then their
+ * index entries, then the events ({@link IndexedEventReader}). The last two steps run in parallel and keep the order. It stays about a
  * second behind, because a second has to be over before it is read.
  */
 public final class CassandraEventLog implements EventLog {
@@ -41,14 +41,14 @@ public final class CassandraEventLog implements EventLog {
     private static final Duration IDLE_CLOSE_INTERVAL = Duration.ofMinutes(1);
 
     /** A stream remembers the last event of this many entities; an event of another one may be delivered again. */
-    private static final int REMEMBERED = 100_000;
+    private static final int MAX_TRACKED_ENTITIES = 100_000;
 
     private final CassandraSession session;
     private final StoreClock clock;
     private final EventIndexTables index;
-    private final RecentSeconds recentSeconds;
-    private final EntryReader entryReader;
-    private final Map<String, Follower> followers = new ConcurrentHashMap<>();
+    private final IndexEntryCache entryCache;
+    private final IndexedEventReader eventReader;
+    private final Map<String, IndexFollower> followers = new ConcurrentHashMap<>();
 
     /** Uses the session of the actor system. For {@link EventLog#of}. */
     public CassandraEventLog(ExtendedActorSystem system) {
@@ -60,95 +60,93 @@ public final class CassandraEventLog implements EventLog {
         this.clock = clock;
         this.index = new EventIndexTables(session);
         RequestLimiter limiter = new RequestLimiter(MAX_REQUESTS_PER_NODE, session.executor());
-        this.recentSeconds =
-                new RecentSeconds(key -> limiter.run(() -> index.entries(key.type(), key.second(), key.slices())));
-        this.entryReader = new EntryReader(session, SerializationExtension.get(system), index, clock, limiter);
+        this.entryCache = new IndexEntryCache(
+                key -> limiter.run(() -> index.readEntries(key.type(), key.second(), key.slices())));
+        this.eventReader = new IndexedEventReader(session, SerializationExtension.get(system), index, clock, limiter);
     }
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after) {
-        return events(entityType, slices, Stripe.ALL, after);
+        return events(entityType, slices, SliceStripe.ALL, after);
     }
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
-        return events(entityType, Slices.ALL, new Stripe(stripe, stripes), after);
+        return events(entityType, Slices.ALL, new SliceStripe(stripe, stripes), after);
     }
 
     private Source<EntityEvent<Object>, NotUsed> events(
-            String entityType, Slices slices, Stripe stripe, EventOffset after) {
-        return Source.completionStage(clock.ready().thenCompose(measured -> session.store()))
-                .flatMapConcat(store -> Source.completionStage(start(store, after))
-                        .flatMapConcat(start -> filledSeconds(entityType, start.second())
-                                .mapAsync(PARALLEL_SECONDS, second -> entries(entityType, second, slices))
+            String entityType, Slices slices, SliceStripe stripe, EventOffset after) {
+        return Source.completionStage(clock.whenMeasured().thenCompose(measured -> session.storeIdentity()))
+                .flatMapConcat(store -> Source.completionStage(parseStartOffset(store, after))
+                        .flatMapConcat(start -> secondsWithEntries(entityType, start.second())
+                                .mapAsync(PARALLEL_SECONDS, second -> loadIndexEntries(entityType, second, slices))
                                 .mapConcat(entries -> entries)
                                 .filter(entry -> !entry.isBefore(start) && stripe.contains(entry.persistenceId()))
                                 .mapAsync(
-                                        stripe.equals(Stripe.ALL) && slices.equals(Slices.ALL)
+                                        stripe.equals(SliceStripe.ALL) && slices.equals(Slices.ALL)
                                                 ? PARALLEL_ENTRIES
                                                 : PARALLEL_ENTRIES_PER_STRIPE,
-                                        entry -> read(store, entry))
+                                        entry -> loadEvents(store, entry))
                                 .mapConcat(events -> events)
-                                .statefulMapConcat(() -> firstTimesAfter(start))));
+                                .statefulMapConcat(() -> newDeduplicator(start))));
     }
 
-    private Source<Long, NotUsed> filledSeconds(String entityType, long from) {
-        Follower follower =
-                followers.computeIfAbsent(entityType, type -> new Follower(index, clock, type, IDLE_CLOSE_INTERVAL));
+    private Source<Long, NotUsed> secondsWithEntries(String entityType, long fromSecond) {
+        IndexFollower follower = followers.computeIfAbsent(
+                entityType, type -> new IndexFollower(index, clock, type, IDLE_CLOSE_INTERVAL));
         return Source.<Long, List<Long>>unfoldAsync(
-                        from,
-                        next -> follower.next(next)
-                                .thenApply(found -> Optional.of(Pair.create(found.next(), found.filled()))))
+                        fromSecond,
+                        next -> follower.nextSeconds(next)
+                                .thenApply(found -> Optional.of(Pair.create(found.next(), found.nonEmpty()))))
                 .mapConcat(seconds -> seconds);
     }
 
-    CompletableFuture<List<IndexEntry>> entries(String entityType, long second, Slices slices) {
-        return recentSeconds.get(new RecentSeconds.Key(entityType, second, slices));
+    CompletableFuture<List<IndexEntry>> loadIndexEntries(String entityType, long second, Slices slices) {
+        return entryCache.get(new IndexEntryCache.Key(entityType, second, slices));
     }
 
-    CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, IndexEntry entry) {
-        return entryReader.read(store, entry);
+    CompletableFuture<List<EntityEvent<Object>>> loadEvents(StoreIdentity store, IndexEntry entry) {
+        return eventReader.read(store, entry);
     }
 
-    static CompletableFuture<LogPlace> start(StoreIdentity store, EventOffset after) {
+    static CompletableFuture<CassandraOffset> parseStartOffset(StoreIdentity store, EventOffset after) {
         if (after.equals(EventOffset.START)) {
-            return completedFuture(new LogPlace(store.identity(), store.madeSecond(), "", 0));
+            return completedFuture(new CassandraOffset(store.identity(), store.createdSecond(), "", 0));
         }
         try {
-            LogPlace place = LogPlace.of(after);
-            return place.store().equals(store.identity())
-                    ? completedFuture(place)
-                    : failedFuture(
-                            new IllegalArgumentException(
-                                    "The offset [" + after.text()
-                                            + "] is of another store; begin from the start, with views that are as empty as they were then."));
-        } catch (IllegalArgumentException noOffset) {
-            return failedFuture(noOffset);
+            CassandraOffset offset = CassandraOffset.parse(after);
+            return offset.storeId().equals(store.identity())
+                    ? completedFuture(offset)
+                    : failedFuture(new IllegalArgumentException("The offset [" + after.text()
+                            + "] belongs to another store. Reset the projections and read from " + "the start."));
+        } catch (IllegalArgumentException invalidOffset) {
+            return failedFuture(invalidOffset);
         }
     }
 
     /** Passes over what this stream has given before: some events are indexed twice. */
-    private static Function<EntityEvent<Object>, Iterable<EntityEvent<Object>>> firstTimesAfter(LogPlace start) {
-        Map<String, Long> given = new Memory();
-        given.put(start.persistenceId(), start.sequenceNr());
+    private static Function<EntityEvent<Object>, Iterable<EntityEvent<Object>>> newDeduplicator(CassandraOffset start) {
+        Map<String, Long> lastDelivered = new LastDeliveredCache();
+        lastDelivered.put(start.persistenceId(), start.sequenceNr());
         return event -> {
-            if (event.sequenceNr() <= given.getOrDefault(event.persistenceId(), 0L)) {
+            if (event.sequenceNr() <= lastDelivered.getOrDefault(event.persistenceId(), 0L)) {
                 return List.of();
             }
-            given.put(event.persistenceId(), event.sequenceNr());
+            lastDelivered.put(event.persistenceId(), event.sequenceNr());
             return List.of(event);
         };
     }
 
     /** The last event that was given of each entity; forgets those that were asked for longest ago. */
-    private static final class Memory extends LinkedHashMap<String, Long> {
-        Memory() {
+    private static final class LastDeliveredCache extends LinkedHashMap<String, Long> {
+        LastDeliveredCache() {
             super(16, 0.75f, true);
         }
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-            return size() > REMEMBERED;
+            return size() > MAX_TRACKED_ENTITIES;
         }
     }
 }

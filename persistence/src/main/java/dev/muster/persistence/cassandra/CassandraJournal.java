@@ -5,20 +5,20 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.cassandra.FencedLog.Fencing;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.FencedLog.Tail;
-import dev.muster.persistence.cassandra.Partitions.Place;
+import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexWriter;
 import dev.muster.persistence.cassandra.index.WriteClock;
-import dev.muster.persistence.plugin.Bookkeeping;
-import dev.muster.persistence.plugin.EncodedEvent;
-import dev.muster.persistence.plugin.EncodedWrites;
-import dev.muster.persistence.plugin.LostWrites;
+import dev.muster.persistence.plugin.BookkeepingEntries;
+import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
-import dev.muster.persistence.plugin.Stages;
-import dev.muster.persistence.plugin.Writers;
+import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedWrites;
+import dev.muster.persistence.plugin.WriterRegistry;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,34 +40,34 @@ import scala.concurrent.Future;
  * <p>Whoever has events deleted up to a number that is still to come has their id count on from there.
  */
 public final class CassandraJournal extends AsyncWriteJournal {
-    private static final String SNAPSHOT =
+    private static final String SELECT_SNAPSHOT =
             "SELECT sequence_nr FROM ${keyspace}.snapshot WHERE persistence_id = ? AND sequence_nr >= ? LIMIT 1";
 
     private final Serialization serialization =
             SerializationExtension.get(context().system());
     private final JournalMetrics metrics = JournalMetrics.of(context().system());
-    private final LostWrites lostWrites = LostWrites.of(context().system());
+    private final LostWriteRegistry lostWrites = LostWriteRegistry.of(context().system());
     private final CassandraSession session = CassandraSession.of(context().system());
-    private final Partitions partitions = new CassandraPartitions(session);
+    private final PartitionStore partitions = new CassandraPartitionStore(session);
     private final StoreClock clock = StoreClock.of(context().system());
     private final IndexWriter indexWriter = new IndexWriter(new EventIndexTables(session), clock);
     /** Whether anybody may read the events of a whole type. */
-    private final boolean isRead =
+    private final boolean isEventLogEnabled =
             context().system().settings().config().hasPath("muster.persistence.cassandra.journal.event-log");
 
-    private final Writers<OwnLog> logs = new Writers<>(
+    private final WriterRegistry<WriterState> writers = new WriterRegistry<>(
             context(),
             metrics,
-            id -> new OwnLog(
+            id -> new WriterState(
                     id,
-                    () -> clock.ready()
-                            .thenCompose(measured -> session.store())
+                    () -> clock.whenMeasured()
+                            .thenCompose(measured -> session.storeIdentity())
                             .thenApply(store -> new FencedLog(
                                     id,
                                     partitions,
-                                    store.partitionEvents(),
-                                    Erasure.LIFE_SPAN,
-                                    fencing(id),
+                                    store.eventsPerPartition(),
+                                    Erasure.GENERATION_SPAN,
+                                    fencingModeFor(id),
                                     metrics::countUnclear,
                                     lostWrites::report))));
 
@@ -76,44 +76,46 @@ public final class CassandraJournal extends AsyncWriteJournal {
 
     @Override
     public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> messages) {
-        return new EncodedWrites(messages, serialization, metrics)
-                .storedBy((persistenceId, events) ->
-                        EncodedWrites.counted(metrics, write(own(persistenceId), events), events.size()));
+        return new SerializedWrites(messages, serialization, metrics)
+                .storeWith((persistenceId, events) -> SerializedWrites.recordMetrics(
+                        metrics, write(getOrRegisterWriter(persistenceId), events), events.size()));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-        return Stages.doneForPekko(EncodedWrites.counted(
-                metrics, own(persistenceId).log().thenCompose(log -> log.delete(toSequenceNr)), 0));
+        return PluginFutures.toScalaVoid(SerializedWrites.recordMetrics(
+                metrics,
+                getOrRegisterWriter(persistenceId).getOrOpenLog().thenCompose(log -> log.delete(toSequenceNr)),
+                0));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncReplayMessages(
             String persistenceId, long fromSequenceNr, long toSequenceNr, long max, Consumer<PersistentRepr> callback) {
-        Replay replay = new Replay(session, serialization, persistenceId, max, callback);
-        OwnLog own = logs.of(persistenceId);
-        CompletableFuture<Boolean> replayed = own == null
+        CassandraReplay replay = new CassandraReplay(session, serialization, persistenceId, max, callback);
+        WriterState writer = writers.get(persistenceId);
+        CompletableFuture<Boolean> replayed = writer == null
                 ? CompletableFuture.failedFuture(
-                        new IllegalStateException("The actor that recovers [" + persistenceId + "] has ended."))
-                : own.log().thenCompose(log -> {
+                        new IllegalStateException("The actor that was recovering [" + persistenceId + "] has stopped."))
+                : writer.getOrOpenLog().thenCompose(log -> {
                     Tail tail = log.tail();
                     long deletedTo = tail.head().deletedTo();
                     long from = Math.max(fromSequenceNr, deletedTo + 1);
                     return requireNewestSnapshot(persistenceId, fromSequenceNr, deletedTo)
-                            .thenCompose(newest -> replay.recover(log, from, toSequenceNr, lostWrites));
+                            .thenCompose(newest -> replay.replayForRecovery(log, from, toSequenceNr, lostWrites));
                 });
-        return Stages.doneForPekko(replayed);
+        return PluginFutures.toScalaVoid(replayed);
     }
 
     @Override
     public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-        OwnLog own = logs.begin(sender(), persistenceId);
-        return Stages.forPekko(own.log()
-                .thenCompose(log -> log.takeFence(fromSequenceNr)
+        WriterState writer = writers.register(sender(), persistenceId);
+        return PluginFutures.toScala(writer.getOrOpenLog()
+                .thenCompose(log -> log.acquireFence(fromSequenceNr)
                         .thenCompose(highest -> isIndexed(persistenceId)
-                                ? repeatLastEntry(own.writeClock(), log).thenApply(listed -> highest)
+                                ? reindexLastWrite(writer.writeClock(), log).thenApply(indexed -> highest)
                                 : CompletableFuture.completedFuture(highest))));
     }
 
@@ -122,7 +124,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
             String persistenceId, long fromSequenceNr, long deletedTo) {
         return deletedTo < fromSequenceNr
                 ? CompletableFuture.completedFuture(true)
-                : session.execute(SNAPSHOT, persistenceId, deletedTo).thenApply(rows -> {
+                : session.execute(SELECT_SNAPSHOT, persistenceId, deletedTo).thenApply(rows -> {
                     if (rows.one() != null) {
                         throw new OutdatedSnapshotException(persistenceId, fromSequenceNr, deletedTo);
                     }
@@ -130,98 +132,101 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 });
     }
 
-    private CompletableFuture<Boolean> write(OwnLog own, List<EncodedEvent> events) {
-        WriteClock writeClock = own.writeClock();
-        return own.log()
-                .thenCompose(log -> isRead && EventIndex.hasType(writeClock.persistenceId())
+    private CompletableFuture<Boolean> write(WriterState writer, List<SerializedEvent> events) {
+        WriteClock writeClock = writer.writeClock();
+        return writer.getOrOpenLog()
+                .thenCompose(log -> isEventLogEnabled && EventIndex.hasType(writeClock.persistenceId())
                         ? writeIndexed(log, writeClock, events)
                         : log.write(events));
     }
 
-    private CompletableFuture<Boolean> writeIndexed(FencedLog log, WriteClock writeClock, List<EncodedEvent> events) {
+    private CompletableFuture<Boolean> writeIndexed(
+            FencedLog log, WriteClock writeClock, List<SerializedEvent> events) {
         // Also without an entry: recovery by an earlier release finds the start of the last write by its time.
         long millis = writeClock.nextMillis(clock.millis());
-        List<EncodedEvent> timed =
-                events.stream().map(event -> event.at(millis)).toList();
+        List<SerializedEvent> timestamped =
+                events.stream().map(event -> event.withTimestamp(millis)).toList();
         // The index lists only events: a reader reports a gap for whatever it lists and the journal has deleted.
-        List<EncodedEvent> listed = events.stream()
-                .filter(event -> !Bookkeeping.matches(event.payload()))
+        List<SerializedEvent> indexed = events.stream()
+                .filter(event -> !BookkeepingEntries.isBookkeeping(event.payload()))
                 .toList();
-        if (listed.isEmpty() || !isIndexed(writeClock.persistenceId())) {
-            return log.write(timed);
+        if (indexed.isEmpty() || !isIndexed(writeClock.persistenceId())) {
+            return log.write(timestamped);
         }
-        long first = listed.get(0).sequenceNr();
-        long last = listed.get(listed.size() - 1).sequenceNr();
-        if (fencing(writeClock.persistenceId()) == Fencing.AT_RECOVERY) {
+        long first = indexed.get(0).sequenceNr();
+        long last = indexed.get(indexed.size() - 1).sequenceNr();
+        if (fencingModeFor(writeClock.persistenceId()) == FencingMode.AT_RECOVERY) {
             return indexWriter
-                    .addDuring(writeClock, first, last, log.write(timed))
+                    .addDuringWrite(writeClock, first, last, log.write(timestamped))
                     .thenApply(entry -> true);
         }
         CompletableFuture<IndexEntry> announced = new CompletableFuture<>();
         return log.write(
-                        timed,
+                        timestamped,
                         epoch -> indexWriter
                                 .announce(writeClock, first, last, epoch)
                                 .thenAccept(announced::complete))
-                .thenCompose(stored -> indexWriter.confirm(writeClock, announced.join()))
+                .thenCompose(stored -> indexWriter.confirmAnnouncement(writeClock, announced.join()))
                 .thenApply(entry -> true);
     }
 
     /** Indexes the last stored write once more, unless it is deleted, as it may not have been acknowledged, and goes on from its time. */
-    private CompletableFuture<Boolean> repeatLastEntry(WriteClock writeClock, FencedLog log) {
-        long highest = log.tail().highest();
+    private CompletableFuture<Boolean> reindexLastWrite(WriteClock writeClock, FencedLog log) {
+        long highest = log.tail().highestSequenceNr();
         return highest <= log.tail().head().deletedTo()
                 ? CompletableFuture.completedFuture(true)
-                : log.partitionWith(highest)
-                        .thenCompose(
-                                partition -> LastWrite.in(session, new Place(writeClock.persistenceId(), partition)))
+                : log.findPartitionNumber(highest)
+                        .thenCompose(partition ->
+                                LastWrite.read(session, new PartitionKey(writeClock.persistenceId(), partition)))
                         .thenCompose(last -> {
                             if (last.equals(LastWrite.NONE)) {
                                 return CompletableFuture.completedFuture(true);
                             }
-                            writeClock.goOnFrom(last.millis());
+                            writeClock.advanceTo(last.millis());
                             return last.hasEvents()
                                     ? indexWriter
-                                            .repeat(writeClock, last.first(), last.last(), last.millis())
+                                            .reindex(writeClock, last.first(), last.last(), last.millis())
                                             .thenApply(entry -> true)
                                     : CompletableFuture.completedFuture(true);
                         });
     }
 
     private boolean isIndexed(String persistenceId) {
-        return isRead && EventIndex.isIndexed(persistenceId);
+        return isEventLogEnabled && EventIndex.isIndexed(persistenceId);
     }
 
     /** To be asked by the journal's actor. Whoever writes without having recovered begins with the write. */
-    private OwnLog own(String persistenceId) {
-        OwnLog known = logs.of(persistenceId);
-        return known == null ? logs.begin(sender(), persistenceId) : known;
+    private WriterState getOrRegisterWriter(String persistenceId) {
+        WriterState known = writers.get(persistenceId);
+        return known == null ? writers.register(sender(), persistenceId) : known;
     }
 
     /** Persistence ids of entities begin with the name of their type. Muster's own logs need the fence on every write. */
-    private Fencing fencing(String persistenceId) {
+    private FencingMode fencingModeFor(String persistenceId) {
         int end = persistenceId.indexOf('|');
         String type = end < 0 ? persistenceId : persistenceId.substring(0, end);
-        boolean isOurs = end < 0 && persistenceId.startsWith("muster:");
-        return isOurs || session.settings().isEachWriteFenced(type) ? Fencing.EVERY_WRITE : Fencing.AT_RECOVERY;
+        boolean isInternalLog = end < 0 && persistenceId.startsWith("muster:");
+        return isInternalLog || session.settings().isEachWriteFenced(type)
+                ? FencingMode.EVERY_WRITE
+                : FencingMode.AT_RECOVERY;
     }
 
     /** What a journal holds for an id that is written here. Thread safe. */
-    static final class OwnLog {
-        private final Supplier<CompletableFuture<FencedLog>> opening;
+    static final class WriterState {
+        private final Supplier<CompletableFuture<FencedLog>> logFactory;
         private final WriteClock writeClock;
         private @Nullable CompletableFuture<FencedLog> log;
 
-        /** @param opening makes the log, which needs the store; asked again if that fails */
-        OwnLog(String persistenceId, Supplier<CompletableFuture<FencedLog>> opening) {
-            this.opening = opening;
+        /** @param logFactory makes the log, which needs the store; asked again if that fails */
+        WriterState(String persistenceId, Supplier<CompletableFuture<FencedLog>> logFactory) {
+            this.logFactory = logFactory;
             this.writeClock = new WriteClock(persistenceId);
         }
 
-        synchronized CompletableFuture<FencedLog> log() {
+        synchronized CompletableFuture<FencedLog> getOrOpenLog() {
             CompletableFuture<FencedLog> current = log;
             if (current == null || current.isCompletedExceptionally()) {
-                current = opening.get();
+                current = logFactory.get();
                 log = current;
             }
             return current;
@@ -237,24 +242,24 @@ public final class CassandraJournal extends AsyncWriteJournal {
         /** There are no events. */
         static final LastWrite NONE = new LastWrite(0, 0, 0);
 
-        private static final String EVENTS =
+        private static final String SELECT_EVENTS =
                 "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest FROM ${keyspace}.event"
                         + " WHERE persistence_id = ? AND partition_nr = ? ORDER BY sequence_nr DESC";
         /** The last event and the one before: mostly they were not stored together. */
-        private static final int FIRST_LOOK = 2;
+        private static final int PAGE_SIZE = 2;
 
         boolean hasEvents() {
             return last > 0;
         }
 
         /** Finds the last write in a partition. */
-        static CompletableFuture<LastWrite> in(CassandraSession session, Place place) {
-            return session.bind(EVENTS, place.persistenceId(), place.number())
-                    .thenCompose(query -> session.execute(query.setPageSize(FIRST_LOOK)))
-                    .thenCompose(page -> find(page, NONE));
+        static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition) {
+            return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr())
+                    .thenCompose(query -> session.execute(query.setPageSize(PAGE_SIZE)))
+                    .thenCompose(page -> scanBackward(page, NONE));
         }
 
-        private static CompletableFuture<LastWrite> find(AsyncResultSet page, LastWrite known) {
+        private static CompletableFuture<LastWrite> scanBackward(AsyncResultSet page, LastWrite known) {
             LastWrite write = known;
             for (Row row : page.currentPage()) {
                 long sequenceNr = row.getLong("sequence_nr");
@@ -264,13 +269,14 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 } else if (write.millis() != millis) {
                     return completedFuture(write);
                 }
-                if (!Bookkeeping.matches(row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
+                if (!BookkeepingEntries.isBookkeeping(
+                        row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
                     write = new LastWrite(sequenceNr, Math.max(sequenceNr, write.last()), millis);
                 }
             }
             LastWrite soFar = write;
             return page.hasMorePages()
-                    ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> find(next, soFar))
+                    ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> scanBackward(next, soFar))
                     : completedFuture(soFar);
         }
     }

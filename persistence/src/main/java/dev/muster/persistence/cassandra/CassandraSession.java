@@ -7,7 +7,7 @@ import com.datastax.oss.driver.api.core.cql.Statement;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.UnknownOutcomeException;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the statements of one actor system on Cassandra. The first statement opens the driver session, which
- * {@link SessionKeeper} reopens or replaces as needed. Thread safe; nothing blocks.
+ * {@link CassandraSessionManager} reopens or replaces as needed. Thread safe; nothing blocks.
  *
  * <p>A request survives the failure of one server: it moves to the next one within its timeout. See
  * {@link FailoverRetryPolicy} and {@link FrozenServerDetector}.
@@ -30,13 +30,13 @@ final class CassandraSession implements Extension {
     private final CassandraSettings settings;
     private final Executor executor;
     private final QuorumMonitor quorum;
-    private final SessionKeeper sessions;
+    private final CassandraSessionManager sessions;
 
     private CassandraSession(ExtendedActorSystem system) {
         this.settings = CassandraSettings.from(system.settings().config());
         this.executor = system.dispatcher();
         this.quorum = new QuorumMonitor(settings);
-        this.sessions = new SessionKeeper(settings, executor, quorum);
+        this.sessions = new CassandraSessionManager(settings, executor, quorum);
         StoreHealth.of(system).watch(this::fault);
         system.registerOnTermination(sessions::close);
     }
@@ -56,8 +56,8 @@ final class CassandraSession implements Extension {
     }
 
     /** The tables this session works on. */
-    CompletableFuture<StoreIdentity> store() {
-        return sessions.get().thenApply(OpenSession::store);
+    CompletableFuture<StoreIdentity> storeIdentity() {
+        return sessions.getOrOpen().thenApply(OpenSession::storeIdentity);
     }
 
     /** The statement with these values; those that are missing at the end stay unset. */
@@ -67,7 +67,7 @@ final class CassandraSession implements Extension {
 
     /** Runs a statement that does the same if it is repeated, which the driver then may. */
     CompletableFuture<AsyncResultSet> execute(Statement<?> statement) {
-        return run(statement.setIdempotent(true));
+        return executeInProfile(statement.setIdempotent(true));
     }
 
     /** The same for a statement with these values. */
@@ -76,48 +76,51 @@ final class CassandraSession implements Extension {
     }
 
     /** Runs a query for what may be large, and so take longer than all others. */
-    CompletableFuture<AsyncResultSet> read(Statement<?> query) {
-        return run(query.setIdempotent(true), DriverSettings.READS);
+    CompletableFuture<AsyncResultSet> executeLargeRead(Statement<?> query) {
+        return executeInProfile(query.setIdempotent(true), DriverSettings.READS_PROFILE);
     }
 
     /** Runs a query that sees every conditional write before it, after completing those that were cut short. */
-    CompletableFuture<AsyncResultSet> executeSerially(Statement<?> query) {
-        return sessions.get()
-                .thenCompose(open -> run(query.setConsistencyLevel(DriverSettings.serialConsistency(open.session()))
-                        .setIdempotent(true)));
+    CompletableFuture<AsyncResultSet> executeSerialRead(Statement<?> query) {
+        return sessions.getOrOpen()
+                .thenCompose(open ->
+                        executeInProfile(query.setConsistencyLevel(DriverSettings.serialConsistency(open.session()))
+                                .setIdempotent(true)));
     }
 
     /**
      * Runs a conditional write, which must be one that cannot be applied twice. If its coordinator fails, the driver
      * repeats it on another server. The repetition is refused if the first attempt was applied, so a refusal proves that
-     * nothing was written only if no error in the result's execution info is {@link Failures#isMaybeWritten}.
+     * nothing was written only if no error in the result's execution info is {@link CassandraFailures#mayHaveBeenWritten}.
      *
-     * @param what names the write in the {@link UnknownOutcomeException} with which the future fails if it may have been applied
+     * @param description names the write in the {@link UnknownOutcomeException} with which the future fails if it may have been applied
      */
-    CompletableFuture<AsyncResultSet> executeOnce(Statement<?> write, String what) {
-        return run(write.setIdempotent(true), DriverSettings.CONDITIONAL)
+    CompletableFuture<AsyncResultSet> executeConditional(Statement<?> write, String description) {
+        return executeInProfile(write.setIdempotent(true), DriverSettings.CONDITIONAL_PROFILE)
                 .thenApply(result -> {
                     quorum.onConditionalWrite();
                     return result;
                 })
                 .exceptionallyCompose(failure -> {
-                    Throwable cause = Stages.cause(failure);
+                    Throwable cause = PluginFutures.unwrap(failure);
                     return CompletableFuture.failedFuture(
-                            Failures.isCertain(cause) ? cause : new UnknownOutcomeException(what, cause));
+                            CassandraFailures.isDefinitelyNotWritten(cause)
+                                    ? cause
+                                    : new UnknownOutcomeException(description, cause));
                 });
     }
 
-    private CompletableFuture<AsyncResultSet> run(Statement<?> statement) {
-        return run(statement, DriverSettings.PROFILE);
+    private CompletableFuture<AsyncResultSet> executeInProfile(Statement<?> statement) {
+        return executeInProfile(statement, DriverSettings.PROFILE);
     }
 
-    private CompletableFuture<AsyncResultSet> run(Statement<?> statement, String profile) {
-        return sessions.get().thenCompose(open -> open.execute(statement, profile));
+    private CompletableFuture<AsyncResultSet> executeInProfile(Statement<?> statement, String profile) {
+        return sessions.getOrOpen().thenCompose(open -> open.execute(statement, profile));
     }
 
     /** Returns the prepared statement. Callers must not keep it, because it belongs to the current driver session. */
     CompletableFuture<PreparedStatement> prepare(String cql) {
-        return sessions.get().thenCompose(open -> open.prepare(cql));
+        return sessions.getOrOpen().thenCompose(open -> open.prepare(cql));
     }
 
     private Optional<StoreFault> fault() {

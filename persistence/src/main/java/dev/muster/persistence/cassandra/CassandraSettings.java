@@ -40,11 +40,11 @@ public record CassandraSettings(
                     + "\"");
         }
         staleWritesFoundAtRecovery = Collections.unmodifiableSortedSet(new TreeSet<>(staleWritesFoundAtRecovery));
-        DriverSettings.check(driver);
-        if (schema == Schema.CREATED && !DriverSettings.isLocal(driver)) {
-            throw new IllegalArgumentException(ROOT + ".schema must be required unless all of "
-                    + DriverSettings.CONTACT_POINTS
-                    + " are loopback addresses, because tables that a node creates have one copy only, was created");
+        DriverSettings.validate(driver);
+        if (schema == Schema.CREATED && !DriverSettings.isLoopbackOnly(driver)) {
+            throw new IllegalArgumentException(
+                    ROOT + ".schema must be required unless all of " + DriverSettings.CONTACT_POINTS
+                            + " are loopback addresses, because tables that a node creates have only one replica, was created");
         }
     }
 
@@ -59,7 +59,7 @@ public record CassandraSettings(
             List<String> types = cassandra.getStringList("stale-writes-found-at-recovery");
             return new CassandraSettings(
                     cassandra.getString("keyspace"),
-                    schemaNamed(cassandra.getString("schema")),
+                    parseSchemaMode(cassandra.getString("schema")),
                     new TreeSet<>(types),
                     config.getConfig(DriverSettings.ROOT));
         } catch (ConfigException unreadable) {
@@ -72,7 +72,7 @@ public record CassandraSettings(
         return !staleWritesFoundAtRecovery.contains(type) && !staleWritesFoundAtRecovery.contains("*");
     }
 
-    private static Schema schemaNamed(String name) {
+    private static Schema parseSchemaMode(String name) {
         return switch (name) {
             case "required" -> Schema.REQUIRED;
             case "created" -> Schema.CREATED;

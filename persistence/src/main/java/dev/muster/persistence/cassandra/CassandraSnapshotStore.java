@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,18 +33,18 @@ import scala.concurrent.Future;
  * time if an older row or tombstone hides it. That check matters because the entity deletes events once the save has succeeded.
  */
 public final class CassandraSnapshotStore extends SnapshotStore {
-    private static final String RANGE = " WHERE persistence_id = ? AND sequence_nr >= ? AND sequence_nr <= ?";
-    static final String SNAPSHOTS = "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload,"
-            + " metadata_serializer_id, metadata_manifest, metadata FROM ${keyspace}.snapshot" + RANGE;
-    private static final String TIMES =
-            "SELECT sequence_nr, timestamp, WRITETIME(timestamp) AS written FROM ${keyspace}.snapshot" + RANGE;
+    private static final String WHERE_RANGE = " WHERE persistence_id = ? AND sequence_nr >= ? AND sequence_nr <= ?";
+    static final String SELECT_SNAPSHOTS = "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload,"
+            + " metadata_serializer_id, metadata_manifest, metadata FROM ${keyspace}.snapshot" + WHERE_RANGE;
+    private static final String SELECT_WRITE_TIMES =
+            "SELECT sequence_nr, timestamp, WRITETIME(timestamp) AS written FROM ${keyspace}.snapshot" + WHERE_RANGE;
     private static final String SAVE = "INSERT INTO ${keyspace}.snapshot (persistence_id, sequence_nr, timestamp,"
             + " serializer_id, serializer_manifest, payload, metadata_serializer_id, metadata_manifest, metadata)"
             + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) USING TIMESTAMP ?";
-    private static final String DELETE = "DELETE FROM ${keyspace}.snapshot USING TIMESTAMP ?" + RANGE;
+    private static final String DELETE = "DELETE FROM ${keyspace}.snapshot USING TIMESTAMP ?" + WHERE_RANGE;
 
     /** How far ahead of this node's clock each attempt to save writes. The write time of a tombstone cannot be read. */
-    private static final List<Duration> SAVE_LEADS = List.of(
+    private static final List<Duration> SAVE_TIMESTAMP_OFFSETS = List.of(
             Duration.ZERO, Duration.ofMinutes(1), Duration.ofDays(1), Duration.ofDays(30), Duration.ofDays(36_500));
 
     private final Serialization serialization =
@@ -56,9 +56,9 @@ public final class CassandraSnapshotStore extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return Stages.forPekko(session.bind(SNAPSHOTS, range(persistenceId, criteria))
-                .thenCompose(query -> session.read(query.setPageSize(1)))
-                .thenComposeAsync(newest -> firstIn(newest, persistenceId, criteria), session.executor()));
+        return PluginFutures.toScala(session.bind(SELECT_SNAPSHOTS, rangeValues(persistenceId, criteria))
+                .thenCompose(query -> session.executeLargeRead(query.setPageSize(1)))
+                .thenComposeAsync(newest -> findNewestMatch(newest, persistenceId, criteria), session.executor()));
     }
 
     @Override
@@ -66,29 +66,31 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     public Future<@Nullable Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
         List<@Nullable Object> values =
                 new ArrayList<>(List.of(metadata.persistenceId(), metadata.sequenceNr(), metadata.timestamp()));
-        EncodedColumns.add(values, Encoded.of(serialization, snapshot));
-        EncodedColumns.add(values, Encoded.ofMetadata(serialization, metadata.metadata()));
-        return Stages.doneForPekko(save(metadata, values, 0, 0));
+        SerializedColumns.appendTo(values, SerializedValue.serialize(serialization, snapshot));
+        SerializedColumns.appendTo(values, SerializedValue.serializeMetadata(serialization, metadata.metadata()));
+        return PluginFutures.toScalaVoid(save(metadata, values, 0, 0));
     }
 
     private CompletableFuture<Boolean> save(
             SnapshotMetadata metadata, List<@Nullable Object> columns, int attempt, long hiddenByMicros) {
-        if (attempt == SAVE_LEADS.size()) {
+        if (attempt == SAVE_TIMESTAMP_OFFSETS.size()) {
             return CompletableFuture.failedFuture(new IllegalStateException("Failed to save snapshot "
                     + metadata.sequenceNr() + " of [" + metadata.persistenceId()
                     + "]: a deletion covers that sequence number, usually because the entity has been erased."));
         }
-        Instant time = Instant.now().plus(SAVE_LEADS.get(attempt));
-        long micros = Math.max(hiddenByMicros + 1, time.getEpochSecond() * 1_000_000 + time.getNano() / 1000);
+        Instant time = Instant.now().plus(SAVE_TIMESTAMP_OFFSETS.get(attempt));
+        long writeTimeMicros = Math.max(hiddenByMicros + 1, time.getEpochSecond() * 1_000_000 + time.getNano() / 1000);
         List<@Nullable Object> values = new ArrayList<>(columns);
-        values.add(micros);
+        values.add(writeTimeMicros);
         return session.execute(SAVE, values.toArray())
-                .thenCompose(saved ->
-                        session.execute(TIMES, metadata.persistenceId(), metadata.sequenceNr(), metadata.sequenceNr()))
+                .thenCompose(saved -> session.execute(
+                        SELECT_WRITE_TIMES, metadata.persistenceId(), metadata.sequenceNr(), metadata.sequenceNr()))
                 .thenCompose(rows -> {
                     Row visible = rows.one();
                     long written = visible == null ? 0 : visible.getLong("written");
-                    return written == micros ? completedFuture(true) : save(metadata, columns, attempt + 1, written);
+                    return written == writeTimeMicros
+                            ? completedFuture(true)
+                            : save(metadata, columns, attempt + 1, written);
                 });
     }
 
@@ -96,7 +98,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
         long time = metadata.timestamp();
-        return Stages.doneForPekko(delete(
+        return PluginFutures.toScalaVoid(delete(
                 metadata.persistenceId(),
                 time == 0
                         ? new SnapshotSelectionCriteria(metadata.sequenceNr(), Long.MAX_VALUE, metadata.sequenceNr(), 0)
@@ -106,72 +108,78 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return Stages.doneForPekko(delete(persistenceId, criteria));
+        return PluginFutures.toScalaVoid(delete(persistenceId, criteria));
     }
 
     /** The newest one that was taken at the right time. A page holds one snapshot, as they may be large. */
-    private CompletableFuture<Optional<SelectedSnapshot>> firstIn(
+    private CompletableFuture<Optional<SelectedSnapshot>> findNewestMatch(
             AsyncResultSet page, String persistenceId, SnapshotSelectionCriteria criteria) {
         for (Row row : page.currentPage()) {
-            if (isAtTime(row, criteria)) {
-                return completedFuture(Optional.of(selected(serialization, persistenceId, row)));
+            if (matchesTimeBounds(row, criteria)) {
+                return completedFuture(Optional.of(toSelectedSnapshot(serialization, persistenceId, row)));
             }
         }
         return page.hasMorePages()
                 ? page.fetchNextPage()
                         .toCompletableFuture()
-                        .thenComposeAsync(next -> firstIn(next, persistenceId, criteria), session.executor())
+                        .thenComposeAsync(next -> findNewestMatch(next, persistenceId, criteria), session.executor())
                 : completedFuture(Optional.empty());
     }
 
     private CompletableFuture<Boolean> delete(String persistenceId, SnapshotSelectionCriteria criteria) {
-        if (isOfAnyTime(criteria) && criteria.minSequenceNr() <= 0 && Erasure.endsLife(criteria.maxSequenceNr())) {
+        if (hasNoTimeBounds(criteria)
+                && criteria.minSequenceNr() <= 0
+                && Erasure.endsGeneration(criteria.maxSequenceNr())) {
             return deleteRange(persistenceId, 0, criteria.maxSequenceNr(), Erasure.TIMESTAMP_MICROS);
         }
-        return session.execute(TIMES, range(persistenceId, criteria))
-                .thenCompose(page -> deleteIn(page, persistenceId, criteria));
+        return session.execute(SELECT_WRITE_TIMES, rangeValues(persistenceId, criteria))
+                .thenCompose(page -> deleteMatchingRows(page, persistenceId, criteria));
     }
 
-    private CompletableFuture<Boolean> deleteIn(
+    private CompletableFuture<Boolean> deleteMatchingRows(
             AsyncResultSet page, String persistenceId, SnapshotSelectionCriteria criteria) {
         CompletableFuture<Boolean> deleted = completedFuture(true);
         for (Row row : page.currentPage()) {
-            if (isAtTime(row, criteria)) {
+            if (matchesTimeBounds(row, criteria)) {
                 long sequenceNr = row.getLong("sequence_nr");
                 long written = row.getLong("written");
                 // Tombstones with the same lower bound replace each other instead of piling up.
-                long from = isOfAnyTime(criteria) ? criteria.minSequenceNr() : sequenceNr;
-                deleted = deleted.thenCompose(before -> deleteRange(persistenceId, from, sequenceNr, written));
+                long fromSequenceNr = hasNoTimeBounds(criteria) ? criteria.minSequenceNr() : sequenceNr;
+                deleted =
+                        deleted.thenCompose(before -> deleteRange(persistenceId, fromSequenceNr, sequenceNr, written));
             }
         }
         return deleted.thenCompose(all -> page.hasMorePages()
-                ? page.fetchNextPage().thenCompose(next -> deleteIn(next, persistenceId, criteria))
+                ? page.fetchNextPage().thenCompose(next -> deleteMatchingRows(next, persistenceId, criteria))
                 : completedFuture(true));
     }
 
     /** A tombstone also covers rows with the same write time. */
-    private CompletableFuture<Boolean> deleteRange(String persistenceId, long from, long to, long micros) {
-        return session.execute(DELETE, micros, persistenceId, from, to).thenApply(AsyncResultSet::wasApplied);
+    private CompletableFuture<Boolean> deleteRange(
+            String persistenceId, long fromSequenceNr, long toSequenceNr, long writeTimeMicros) {
+        return session.execute(DELETE, writeTimeMicros, persistenceId, fromSequenceNr, toSequenceNr)
+                .thenApply(AsyncResultSet::wasApplied);
     }
 
-    private static boolean isOfAnyTime(SnapshotSelectionCriteria criteria) {
+    private static boolean hasNoTimeBounds(SnapshotSelectionCriteria criteria) {
         return criteria.minTimestamp() <= 0 && criteria.maxTimestamp() == Long.MAX_VALUE;
     }
 
-    static SelectedSnapshot selected(Serialization serialization, String persistenceId, Row row) {
+    static SelectedSnapshot toSelectedSnapshot(Serialization serialization, String persistenceId, Row row) {
         SnapshotMetadata metadata =
                 new SnapshotMetadata(persistenceId, row.getLong("sequence_nr"), row.getLong("timestamp"));
-        Object snapshot =
-                Objects.requireNonNull(EncodedColumns.read(row, "serializer_id").decoded(serialization), "snapshot");
-        Object extra = EncodedColumns.read(row, "metadata_serializer_id").decoded(serialization);
-        return SelectedSnapshot.create(extra == null ? metadata : metadata.withMetadata(extra), snapshot);
+        Object snapshot = Objects.requireNonNull(
+                SerializedColumns.read(row, "serializer_id").deserialize(serialization), "snapshot");
+        Object userMetadata =
+                SerializedColumns.read(row, "metadata_serializer_id").deserialize(serialization);
+        return SelectedSnapshot.create(userMetadata == null ? metadata : metadata.withMetadata(userMetadata), snapshot);
     }
 
-    private static Object[] range(String persistenceId, SnapshotSelectionCriteria criteria) {
+    private static Object[] rangeValues(String persistenceId, SnapshotSelectionCriteria criteria) {
         return new Object[] {persistenceId, criteria.minSequenceNr(), criteria.maxSequenceNr()};
     }
 
-    private static boolean isAtTime(Row row, SnapshotSelectionCriteria criteria) {
+    private static boolean matchesTimeBounds(Row row, SnapshotSelectionCriteria criteria) {
         long time = row.getLong("timestamp");
         return time >= criteria.minTimestamp() && time <= criteria.maxTimestamp();
     }

@@ -9,10 +9,10 @@ import dev.muster.persistence.FencedException;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.RevisionConflictException;
 import dev.muster.persistence.UnknownOutcomeException;
-import dev.muster.persistence.plugin.Encoded;
 import dev.muster.persistence.plugin.HeldEpochs;
 import dev.muster.persistence.plugin.LostWritesException;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.plugin.SerializedValue;
 import dev.muster.persistence.plugin.StateStorePlugin;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,13 +29,14 @@ import org.jspecify.annotations.Nullable;
 public final class CassandraStateStore extends StateStorePlugin {
     private static final String READ = "SELECT owner_epoch, revision, serializer_id, serializer_manifest, payload"
             + " FROM ${keyspace}.state WHERE persistence_id = ?";
-    private static final String GUARD = " WHERE persistence_id = ? IF owner_epoch = ? AND revision = ?";
-    private static final String FENCE = "UPDATE ${keyspace}.state SET owner_epoch = ?, revision = ?" + GUARD;
+    private static final String IF_VERSION_MATCHES = " WHERE persistence_id = ? IF owner_epoch = ? AND revision = ?";
+    private static final String ACQUIRE_FENCE =
+            "UPDATE ${keyspace}.state SET owner_epoch = ?, revision = ?" + IF_VERSION_MATCHES;
     private static final String WRITE = "UPDATE ${keyspace}.state SET owner_epoch = ?, revision = ?, timestamp = ?,"
-            + " serializer_id = ?, serializer_manifest = ?, payload = ?" + GUARD;
+            + " serializer_id = ?, serializer_manifest = ?, payload = ?" + IF_VERSION_MATCHES;
 
     /** How often a write is asked for again. */
-    private static final int REPEATS = 2;
+    private static final int MAX_RETRIES = 2;
 
     private final CassandraSession session;
     private final JournalMetrics metrics;
@@ -49,11 +50,11 @@ public final class CassandraStateStore extends StateStorePlugin {
     }
 
     /** What guards a state: who may write the next one, and which that is. */
-    record Guard(long epoch, long revision) {
+    record Version(long epoch, long revision) {
         /** There is no row. */
-        static final Guard NONE = new Guard(0, 0);
+        static final Version NONE = new Version(0, 0);
 
-        private List<@Nullable Object> columns() {
+        private List<@Nullable Object> toBindValues() {
             return equals(NONE) ? Arrays.asList(null, null) : Arrays.asList(epoch, revision);
         }
     }
@@ -63,38 +64,44 @@ public final class CassandraStateStore extends StateStorePlugin {
      * round lost was won by another one.
      */
     @Override
-    protected CompletableFuture<GetObjectResult<Object>> read(String persistenceId) {
-        return session.bind(READ, persistenceId).thenCompose(session::read).thenCompose(rows -> {
-            Row row = rows.one();
-            Guard before = row == null ? Guard.NONE : guard(row);
-            Guard taken = new Guard(before.epoch() + 1, before.revision());
-            return replace(FENCE, persistenceId, before, taken.columns()).thenCompose(result -> {
-                if (!result.wasApplied()) {
-                    return read(persistenceId);
-                }
-                heldEpochs.take(persistenceId, taken.epoch());
-                heldEpochs.confirm(persistenceId, taken.revision());
-                Encoded state = row == null ? Encoded.ABSENT : EncodedColumns.read(row, "serializer_id");
-                return CompletableFuture.supplyAsync(() -> result(state, taken.revision()), session.executor());
-            });
-        });
+    protected CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId) {
+        return session.bind(READ, persistenceId)
+                .thenCompose(session::executeLargeRead)
+                .thenCompose(rows -> {
+                    Row row = rows.one();
+                    Version before = row == null ? Version.NONE : parseVersion(row);
+                    Version acquired = new Version(before.epoch() + 1, before.revision());
+                    return compareAndSet(ACQUIRE_FENCE, persistenceId, before, acquired.toBindValues())
+                            .thenCompose(result -> {
+                                if (!result.wasApplied()) {
+                                    return acquireFenceAndRead(persistenceId);
+                                }
+                                heldEpochs.recordAcquired(persistenceId, acquired.epoch());
+                                heldEpochs.confirmRevision(persistenceId, acquired.revision());
+                                SerializedValue state = row == null
+                                        ? SerializedValue.ABSENT
+                                        : SerializedColumns.read(row, "serializer_id");
+                                return CompletableFuture.supplyAsync(
+                                        () -> toGetObjectResult(state, acquired.revision()), session.executor());
+                            });
+                });
     }
 
     @Override
     protected CompletableFuture<?> delete(String persistenceId) {
         return session.execute(READ, persistenceId).thenCompose(rows -> {
             Row row = rows.one();
-            long last = row == null ? 0 : guard(row).revision();
-            return write(persistenceId, last + 1, Encoded.ABSENT);
+            long last = row == null ? 0 : parseVersion(row).revision();
+            return write(persistenceId, last + 1, SerializedValue.ABSENT);
         });
     }
 
     @Override
-    protected CompletableFuture<Boolean> write(String persistenceId, long revision, Encoded state) {
-        return write(persistenceId, new Guard(heldEpochs.of(persistenceId), revision), state, REPEATS)
-                .thenApply(stored -> {
-                    heldEpochs.confirm(persistenceId, revision);
-                    return stored;
+    protected CompletableFuture<Boolean> write(String persistenceId, long revision, SerializedValue state) {
+        return write(persistenceId, new Version(heldEpochs.epochOf(persistenceId), revision), state, MAX_RETRIES)
+                .thenApply(written -> {
+                    heldEpochs.confirmRevision(persistenceId, revision);
+                    return written;
                 });
     }
 
@@ -102,68 +109,72 @@ public final class CassandraStateStore extends StateStorePlugin {
      * If the store does not say what became of a write, the same is asked for again: it compares the revision, so it cannot be made twice,
      * and its refusal shows whether it was made before.
      */
-    private CompletableFuture<Boolean> write(String persistenceId, Guard after, Encoded state, int repeats) {
-        List<@Nullable Object> values = new ArrayList<>(after.columns());
+    private CompletableFuture<Boolean> write(
+            String persistenceId, Version after, SerializedValue state, int retriesLeft) {
+        List<@Nullable Object> values = new ArrayList<>(after.toBindValues());
         values.add(System.currentTimeMillis());
-        EncodedColumns.add(values, state);
+        SerializedColumns.appendTo(values, state);
         long confirmed = heldEpochs.confirmedRevision(persistenceId);
-        return replace(WRITE, persistenceId, new Guard(after.epoch(), after.revision() - 1), values)
-                .thenCompose(result -> judge(persistenceId, after, confirmed, result, repeats))
+        return compareAndSet(WRITE, persistenceId, new Version(after.epoch(), after.revision() - 1), values)
+                .thenCompose(result -> interpretWriteResult(persistenceId, after, confirmed, result, retriesLeft))
                 .exceptionallyCompose(failure -> {
-                    if (repeats == 0 || !(Stages.cause(failure) instanceof UnknownOutcomeException unclear)) {
+                    if (retriesLeft == 0
+                            || !(PluginFutures.unwrap(failure) instanceof UnknownOutcomeException unknownOutcome)) {
                         return failedFuture(failure);
                     }
                     metrics.countUnclear();
-                    return write(persistenceId, after, state, repeats - 1)
-                            .exceptionallyCompose(again -> failedFuture(Failures.first(unclear, again)));
+                    return write(persistenceId, after, state, retriesLeft - 1)
+                            .exceptionallyCompose(retryFailure -> failedFuture(
+                                    CassandraFailures.chooseFailureAfterRetry(unknownOutcome, retryFailure)));
                 });
     }
 
-    private static CompletableFuture<Boolean> judge(
-            String persistenceId, Guard wanted, long confirmedRevision, AsyncResultSet result, int repeats) {
+    private static CompletableFuture<Boolean> interpretWriteResult(
+            String persistenceId, Version attempted, long confirmedRevision, AsyncResultSet result, int retriesLeft) {
         if (result.wasApplied()) {
             return completedFuture(true);
         }
-        Guard now = guard(result);
-        if (now.revision() < confirmedRevision) {
-            return failedFuture(LostWritesException.ofRevisions(persistenceId, now.revision() + 1, confirmedRevision));
+        Version stored = parseVersion(result);
+        if (stored.revision() < confirmedRevision) {
+            return failedFuture(
+                    LostWritesException.ofRevisions(persistenceId, stored.revision() + 1, confirmedRevision));
         }
-        boolean isRepeated = repeats < REPEATS
+        boolean isRetry = retriesLeft < MAX_RETRIES
                 || result.getExecutionInfo().getErrors().stream()
-                        .anyMatch(error -> Failures.isMaybeWritten(error.getValue()));
-        if (isRepeated && now.equals(wanted)) {
+                        .anyMatch(error -> CassandraFailures.mayHaveBeenWritten(error.getValue()));
+        if (isRetry && stored.equals(attempted)) {
             return completedFuture(true);
         }
-        if (isRepeated && now.revision() >= wanted.revision()) {
+        if (isRetry && stored.revision() >= attempted.revision()) {
             // Whoever took the fence since may have read this state and gone on, or written one of its own.
             return failedFuture(new UnknownOutcomeException(
-                    "a state of [" + persistenceId + "]", refusal(persistenceId, wanted, now)));
+                    "a state of [" + persistenceId + "]", toRejection(persistenceId, attempted, stored)));
         }
-        return failedFuture(refusal(persistenceId, wanted, now));
+        return failedFuture(toRejection(persistenceId, attempted, stored));
     }
 
-    private CompletableFuture<AsyncResultSet> replace(
-            String cql, String persistenceId, Guard before, List<@Nullable Object> after) {
+    private CompletableFuture<AsyncResultSet> compareAndSet(
+            String cql, String persistenceId, Version before, List<@Nullable Object> after) {
         List<@Nullable Object> values = new ArrayList<>(after);
         values.add(persistenceId);
-        values.addAll(before.columns());
+        values.addAll(before.toBindValues());
         return session.bind(cql, values.toArray())
-                .thenCompose(write -> session.executeOnce(write, "a state of [" + persistenceId + "]"));
+                .thenCompose(write -> session.executeConditional(write, "a state of [" + persistenceId + "]"));
     }
 
-    private static RuntimeException refusal(String persistenceId, Guard wanted, Guard now) {
-        return now.epoch() == wanted.epoch()
-                ? new RevisionConflictException(persistenceId, wanted.revision(), now.revision())
-                : new FencedException(persistenceId, wanted.epoch(), now.epoch());
+    private static RuntimeException toRejection(String persistenceId, Version attempted, Version stored) {
+        return stored.epoch() == attempted.epoch()
+                ? new RevisionConflictException(persistenceId, attempted.revision(), stored.revision())
+                : new FencedException(persistenceId, attempted.epoch(), stored.epoch());
     }
 
     /** What guards the state now, as a conditional write that was refused says it. */
-    private static Guard guard(AsyncResultSet refused) {
-        Row row = refused.one();
-        return row == null || !row.getColumnDefinitions().contains("owner_epoch") ? Guard.NONE : guard(row);
+    private static Version parseVersion(AsyncResultSet rejectedWrite) {
+        Row row = rejectedWrite.one();
+        return row == null || !row.getColumnDefinitions().contains("owner_epoch") ? Version.NONE : parseVersion(row);
     }
 
-    private static Guard guard(Row row) {
-        return new Guard(row.getLong("owner_epoch"), row.getLong("revision"));
+    private static Version parseVersion(Row row) {
+        return new Version(row.getLong("owner_epoch"), row.getLong("revision"));
     }
 }

@@ -19,10 +19,10 @@ public final class CassandraStore {
      * @throws IllegalStateException if the store cannot be used: one sentence that says why and what to do
      */
     public static String check(Config config) {
-        return Sessions.await(Sessions.open(CassandraSettings.from(config))
+        return DriverSessions.await(DriverSessions.open(CassandraSettings.from(config))
                 .thenCompose(open -> open.session()
                         .closeAsync()
-                        .thenApply(closed -> open.store().identity().toString())));
+                        .thenApply(closed -> open.storeIdentity().identity().toString())));
     }
 
     /** What keeps the record of the cluster {@code clusterName}; lasts as long as the actor system. */

@@ -8,8 +8,8 @@ import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.Witness;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.persistence.plugin.NodeList;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.NodeListFormat;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 
 /**
  * Keeps the record of a cluster in a table of its own. Everything is asked with {@code SERIAL}, whatever the driver's settings say: with
- * {@code LOCAL_SERIAL} two data centres could each have a cluster.
+ * {@code LOCAL_SERIAL} two data centers could each have a cluster.
  */
 public final class CassandraWitness implements Witness {
-    private static final Logger log = OneLineLogger.of(CassandraWitness.class);
+    private static final Logger LOG = OneLineLogger.of(CassandraWitness.class);
 
     private static final String READ =
             "SELECT revision, cluster_id, voters, removed FROM ${keyspace}.cluster_record WHERE name = ?";
@@ -32,7 +32,7 @@ public final class CassandraWitness implements Witness {
 
     private final CassandraSession session;
     private final String clusterName;
-    private final AtomicBoolean hasComplained = new AtomicBoolean();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     /** Uses the session of the actor system. */
     public CassandraWitness(ClassicActorSystemProvider system, String clusterName) {
@@ -44,35 +44,36 @@ public final class CassandraWitness implements Witness {
     public CompletionStage<ClusterRecord> read() {
         return session.bind(READ, clusterName)
                 .thenCompose(query -> session.execute(query.setConsistencyLevel(ConsistencyLevel.SERIAL)))
-                .thenApply(rows -> recordIn(rows.one()))
-                .exceptionallyCompose(this::withoutTable);
+                .thenApply(rows -> parseRecord(rows.one()))
+                .exceptionallyCompose(this::handleMissingTable);
     }
 
-    private static ClusterRecord recordIn(@Nullable Row row) {
+    private static ClusterRecord parseRecord(@Nullable Row row) {
         return row == null
                 ? ClusterRecord.NONE
                 : new ClusterRecord(
                         row.getLong("revision"),
                         row.getLong("cluster_id"),
-                        new TreeSet<>(NodeList.parse(text(row, "voters"))),
-                        NodeList.parse(text(row, "removed")));
+                        new TreeSet<>(NodeListFormat.parse(stringOrEmpty(row, "voters"))),
+                        NodeListFormat.parse(stringOrEmpty(row, "removed")));
     }
 
-    private static String text(Row row, String column) {
+    private static String stringOrEmpty(Row row, String column) {
         String text = row.getString(column);
         return text == null ? "" : text;
     }
 
     /** Tables that an earlier release made lack this one. */
-    private CompletableFuture<ClusterRecord> withoutTable(Throwable failure) {
-        Throwable cause = Stages.cause(failure);
+    private CompletableFuture<ClusterRecord> handleMissingTable(Throwable failure) {
+        Throwable cause = PluginFutures.unwrap(failure);
         if (!(cause instanceof InvalidQueryException)) {
             return CompletableFuture.failedFuture(cause);
         }
-        if (!hasComplained.getAndSet(true)) {
-            log.warn(
-                    "The keyspace [{}] has no table for the record of the cluster, so after a partition nodes that start anew may"
-                            + " form a second one; add it, without a stop, with: ./muster ctl schema --apply",
+        if (!hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "The keyspace [{}] has no cluster_record table, so nodes that restart during a "
+                            + "partition may form a second cluster. Add the table without downtime: ./muster "
+                            + "ctl schema --apply",
                     session.settings().keyspace());
         }
         return completedFuture(ClusterRecord.UNKEPT);
@@ -84,14 +85,14 @@ public final class CassandraWitness implements Witness {
         Object[] values = {
             next.revision(),
             next.clusterId(),
-            NodeList.format(next.voters()),
-            NodeList.format(next.out()),
+            NodeListFormat.format(next.voters()),
+            NodeListFormat.format(next.out()),
             clusterName,
             next.revision() == 1 ? null : next.revision() - 1
         };
         return session.bind(WRITE, values)
-                .thenCompose(write -> session.executeOnce(
-                        write.setSerialConsistencyLevel(ConsistencyLevel.SERIAL), "the record of the cluster"))
+                .thenCompose(write -> session.executeConditional(
+                        write.setSerialConsistencyLevel(ConsistencyLevel.SERIAL), "the cluster record"))
                 .thenCompose(result -> result.wasApplied() ? completedFuture(next) : read().toCompletableFuture());
     }
 }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  */
 public final class DriverOptions {
     /** The kind of value that a setting takes. */
-    public enum Type {
+    public enum ValueType {
         LIST,
         DURATION,
         OTHER
@@ -28,15 +28,15 @@ public final class DriverOptions {
      * Returns the full key and type of each setting: those that {@code config} contains, and the driver's built-in ones, both at the top level and
      * in each execution profile of {@code config}.
      */
-    public static SortedMap<String, Type> in(Config config) {
+    public static SortedMap<String, ValueType> listAll(Config config) {
         String root = DriverSettings.ROOT + ".";
-        SortedMap<String, Type> options = new TreeMap<>();
+        SortedMap<String, ValueType> options = new TreeMap<>();
         if (!config.hasPath(root + "basic.config-reload-interval")) {
             return options; // the application has excluded the driver's jar
         }
         for (var setting : config.getConfig(DriverSettings.ROOT).entrySet()) {
             boolean isList = setting.getValue().valueType() == ConfigValueType.LIST;
-            options.put(root + setting.getKey(), isList ? Type.LIST : Type.OTHER);
+            options.put(root + setting.getKey(), isList ? ValueType.LIST : ValueType.OTHER);
         }
         List<String> prefixes = new ArrayList<>(List.of(root));
         if (config.hasPath(root + "profiles")) {
@@ -48,9 +48,11 @@ public final class DriverOptions {
             Class<?> value = option.getExpectedType().getRawType();
             // The entries of a map have keys that the user chooses.
             if (value != Map.class) {
-                Type type = value == List.class ? Type.LIST : value == Duration.class ? Type.DURATION : Type.OTHER;
+                ValueType valueType = value == List.class
+                        ? ValueType.LIST
+                        : value == Duration.class ? ValueType.DURATION : ValueType.OTHER;
                 prefixes.forEach(
-                        prefix -> options.put(prefix + option.getRawOption().getPath(), type));
+                        prefix -> options.put(prefix + option.getRawOption().getPath(), valueType));
             }
         }
         return options;

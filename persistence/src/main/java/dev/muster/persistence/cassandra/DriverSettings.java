@@ -20,25 +20,25 @@ public final class DriverSettings {
     /** The whole key of the servers' addresses. */
     public static final String CONTACT_POINTS = ROOT + ".basic.contact-points";
 
-    /** The key, below the root, of the name of this node's data centre. */
+    /** The key, below the root, of the name of this node's data center. */
     static final String DATACENTER = "basic.load-balancing-policy.local-datacenter";
 
     /** The driver's execution profile that all statements of the store use. */
     static final String PROFILE = "muster";
 
     /** That of statements that read what may be large; what is not set there is as in the other. */
-    static final String READS = "muster-reads";
+    static final String READS_PROFILE = "muster-reads";
 
     /** The profile of conditional writes. It is derived from {@link #PROFILE} and cannot be configured separately. */
-    static final String CONDITIONAL = "muster-conditional";
+    static final String CONDITIONAL_PROFILE = "muster-conditional";
 
     private static final String RETRY_POLICY = "advanced.retry-policy.class";
-    private static final String SPECULATION = "advanced.speculative-execution-policy.";
-    private static final String REQUEST = requestOf(PROFILE);
-    private static final Set<String> MAJORITIES = Set.of("QUORUM", "LOCAL_QUORUM", "EACH_QUORUM", "ALL");
-    private static final Set<String> SERIALS = Set.of("SERIAL", "LOCAL_SERIAL");
+    private static final String SPECULATION_PREFIX = "advanced.speculative-execution-policy.";
+    private static final String REQUEST_PREFIX = requestKeyPrefix(PROFILE);
+    private static final Set<String> QUORUM_LEVELS = Set.of("QUORUM", "LOCAL_QUORUM", "EACH_QUORUM", "ALL");
+    private static final Set<String> SERIAL_LEVELS = Set.of("SERIAL", "LOCAL_SERIAL");
 
-    private static final Map<String, String> OWN_DEFAULTS = Map.ofEntries(
+    private static final Map<String, String> MUSTER_DEFAULTS = Map.ofEntries(
             Map.entry("advanced.netty.io-group.shutdown.quiet-period", "0"),
             Map.entry("advanced.netty.admin-group.shutdown.quiet-period", "0"),
             Map.entry("advanced.reconnection-policy.base-delay", "200ms"),
@@ -53,9 +53,9 @@ public final class DriverSettings {
             Map.entry("advanced.prepared-statements.prepare-on-all-nodes", "false"),
             Map.entry(RETRY_POLICY, FailoverRetryPolicy.class.getName()),
             // A healthy coordinator may be waiting for a frozen replica, which another coordinator may not choose.
-            Map.entry(SPECULATION + "class", "ConstantSpeculativeExecutionPolicy"),
-            Map.entry(SPECULATION + "max-executions", "2"),
-            Map.entry(SPECULATION + "delay", "500ms"));
+            Map.entry(SPECULATION_PREFIX + "class", "ConstantSpeculativeExecutionPolicy"),
+            Map.entry(SPECULATION_PREFIX + "max-executions", "2"),
+            Map.entry(SPECULATION_PREFIX + "delay", "500ms"));
 
     private DriverSettings() {}
 
@@ -64,7 +64,7 @@ public final class DriverSettings {
      *
      * @throws IllegalArgumentException with key, range and value
      */
-    public static void check(Config driver) {
+    public static void validate(Config driver) {
         List<String> contacts = contactPoints(driver);
         if (contacts.isEmpty()) {
             throw new IllegalArgumentException(
@@ -76,38 +76,38 @@ public final class DriverSettings {
                         CONTACT_POINTS + " must be \"host:port\" each, was \"" + contact + "\"");
             }
         }
-        if (text(driver, DATACENTER).isBlank()) {
+        if (stringOrEmpty(driver, DATACENTER).isBlank()) {
             throw new IllegalArgumentException(ROOT + "." + DATACENTER
-                    + " must be the name of the data centre of this node, as nodetool status shows it, was empty");
+                    + " must be the name of this node's data center, as shown by nodetool status, was empty");
         }
-        requireOneOf(driver, REQUEST + "consistency", MAJORITIES);
-        requireOneOf(withReads(driver), requestOf(READS) + "consistency", MAJORITIES);
-        requireOneOf(driver, REQUEST + "serial-consistency", SERIALS);
-        requireTimeout(driver, REQUEST + "timeout", 3_500);
-        requireTimeout(withReads(driver), requestOf(READS) + "timeout", 60_000);
+        requireOneOf(driver, REQUEST_PREFIX + "consistency", QUORUM_LEVELS);
+        requireOneOf(withReadsProfile(driver), requestKeyPrefix(READS_PROFILE) + "consistency", QUORUM_LEVELS);
+        requireOneOf(driver, REQUEST_PREFIX + "serial-consistency", SERIAL_LEVELS);
+        requireTimeout(driver, REQUEST_PREFIX + "timeout", 3_500);
+        requireTimeout(withReadsProfile(driver), requestKeyPrefix(READS_PROFILE) + "timeout", 60_000);
     }
 
-    private static String requestOf(String profile) {
+    private static String requestKeyPrefix(String profile) {
         return "profiles." + profile + ".basic.request.";
     }
 
-    private static Config withReads(Config driver) {
-        String reads = "profiles." + READS;
+    private static Config withReadsProfile(Config driver) {
+        String reads = "profiles." + READS_PROFILE;
         Config all = driver.getConfig("profiles." + PROFILE);
         return driver.withValue(
                 reads, (driver.hasPath(reads) ? driver.getConfig(reads).withFallback(all) : all).root());
     }
 
-    private static void requireTimeout(Config driver, String key, int mostMillis) {
+    private static void requireTimeout(Config driver, String key, int maxMillis) {
         long millis = driver.getDuration(key).toMillis();
-        if (millis < 100 || millis > mostMillis) {
+        if (millis < 100 || millis > maxMillis) {
             throw new IllegalArgumentException(
-                    ROOT + "." + key + " must be 100 ms to " + mostMillis + " ms, was " + millis + " ms");
+                    ROOT + "." + key + " must be 100 ms to " + maxMillis + " ms, was " + millis + " ms");
         }
     }
 
     /** Whether every server is on this machine, as far as its address tells. */
-    public static boolean isLocal(Config driver) {
+    public static boolean isLoopbackOnly(Config driver) {
         return contactPoints(driver).stream()
                 .map(contact -> contact.substring(0, contact.lastIndexOf(':')))
                 .allMatch(host -> HostName.of(host).isLoopback());
@@ -122,27 +122,27 @@ public final class DriverSettings {
      * What the driver runs with: the user's settings, and ours in place of defaults that would make a node slow to stop and to recover, or
      * look for a server on this machine if the names of all others are unknown.
      */
-    static Config of(Config driver) {
-        Config settings = withReads(driver);
-        for (Map.Entry<String, String> ours : OWN_DEFAULTS.entrySet()) {
-            String key = ours.getKey();
+    static Config effectiveConfig(Config driver) {
+        Config settings = withReadsProfile(driver);
+        for (Map.Entry<String, String> musterDefault : MUSTER_DEFAULTS.entrySet()) {
+            String key = musterDefault.getKey();
             if (!driver.hasPath(key)
                     || driver.getValue(key).origin().description().contains("reference.conf")) {
-                settings = settings.withValue(key, ConfigValueFactory.fromAnyRef(ours.getValue()));
+                settings = settings.withValue(key, ConfigValueFactory.fromAnyRef(musterDefault.getValue()));
             }
         }
-        return withConditional(settings);
+        return withConditionalProfile(settings);
     }
 
     /**
      * A speculative execution could be refused because its twin was applied, with no error to show for it. A retry
      * policy of the user's could lower the consistency level or ignore a timeout. Conditional writes get neither.
      */
-    private static Config withConditional(Config driver) {
+    private static Config withConditionalProfile(Config driver) {
         Config conditional = driver.getConfig("profiles." + PROFILE)
-                .withValue(SPECULATION + "class", ConfigValueFactory.fromAnyRef("NoSpeculativeExecutionPolicy"))
+                .withValue(SPECULATION_PREFIX + "class", ConfigValueFactory.fromAnyRef("NoSpeculativeExecutionPolicy"))
                 .withValue(RETRY_POLICY, ConfigValueFactory.fromAnyRef(FailoverRetryPolicy.class.getName()));
-        return driver.withValue("profiles." + CONDITIONAL, conditional.root());
+        return driver.withValue("profiles." + CONDITIONAL_PROFILE, conditional.root());
     }
 
     /** With which consistency a session reads what conditional writes have done. */
@@ -155,19 +155,20 @@ public final class DriverSettings {
 
     /** Returns the weakest plain consistency level that needs all the replicas a conditional write needs. */
     static ConsistencyLevel writeQuorum(Config driver) {
-        ConsistencyLevel commit = DefaultConsistencyLevel.valueOf(driver.getString(REQUEST + "consistency"));
-        boolean isPaxosGlobal = driver.getString(REQUEST + "serial-consistency").equals("SERIAL");
+        ConsistencyLevel commit = DefaultConsistencyLevel.valueOf(driver.getString(REQUEST_PREFIX + "consistency"));
+        boolean isPaxosGlobal =
+                driver.getString(REQUEST_PREFIX + "serial-consistency").equals("SERIAL");
         return commit.isDcLocal() && isPaxosGlobal ? ConsistencyLevel.QUORUM : commit;
     }
 
     /** Returns whether requests need a quorum of the replicas in this node's data center. */
     static boolean isLocalQuorumUsed(Config driver) {
-        return driver.getString(REQUEST + "consistency").matches("LOCAL_QUORUM|EACH_QUORUM")
-                || driver.getString(REQUEST + "serial-consistency").equals("LOCAL_SERIAL");
+        return driver.getString(REQUEST_PREFIX + "consistency").matches("LOCAL_QUORUM|EACH_QUORUM")
+                || driver.getString(REQUEST_PREFIX + "serial-consistency").equals("LOCAL_SERIAL");
     }
 
     private static void requireOneOf(Config driver, String key, Set<String> allowed) {
-        String value = text(driver, key);
+        String value = stringOrEmpty(driver, key);
         if (!allowed.contains(value)) {
             throw new IllegalArgumentException(ROOT + "." + key + " must be one of "
                     + allowed.stream().sorted().toList()
@@ -175,11 +176,11 @@ public final class DriverSettings {
         }
     }
 
-    private static String text(Config driver, String key) {
+    private static String stringOrEmpty(Config driver, String key) {
         try {
             return driver.hasPath(key) ? driver.getString(key) : "";
-        } catch (ConfigException.WrongType wrong) {
-            throw new IllegalArgumentException(ROOT + "." + wrong.getMessage(), wrong);
+        } catch (ConfigException.WrongType wrongType) {
+            throw new IllegalArgumentException(ROOT + "." + wrongType.getMessage(), wrongType);
         }
     }
 }

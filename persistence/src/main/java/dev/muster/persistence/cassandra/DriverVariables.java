@@ -24,11 +24,11 @@ import java.util.regex.Pattern;
  * @param unknownNames the variables that have the driver's prefix but match no setting
  */
 public record DriverVariables(Config values, SortedMap<String, String> keysByName, List<String> unknownNames) {
-    private static final String PREFIX = letters(DriverSettings.ROOT);
-    private static final Pattern ELEMENT = Pattern.compile("(.+)_([0-9]{1,4})_?");
+    private static final String PREFIX = normalizeName(DriverSettings.ROOT);
+    private static final Pattern LIST_ELEMENT = Pattern.compile("(.+)_([0-9]{1,4})_?");
 
     /** Returns whether any variable has the driver's prefix. */
-    public static boolean areIn(Map<String, String> environment) {
+    public static boolean hasDriverVariables(Map<String, String> environment) {
         return environment.keySet().stream().anyMatch(DriverVariables::hasPrefix);
     }
 
@@ -38,9 +38,9 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
      * @param config the resolved settings of all other sources, which may add execution profiles and options of the application's own classes
      */
     public static DriverVariables read(Map<String, String> environment, Config config) {
-        SortedMap<String, DriverOptions.Type> options = DriverOptions.in(config);
-        Map<String, String> keysByLetters = new HashMap<>();
-        options.keySet().forEach(key -> keysByLetters.put(letters(key), key));
+        SortedMap<String, DriverOptions.ValueType> options = DriverOptions.listAll(config);
+        Map<String, String> keysByNormalizedName = new HashMap<>();
+        options.keySet().forEach(key -> keysByNormalizedName.put(normalizeName(key), key));
 
         Config values = ConfigFactory.empty();
         SortedMap<String, String> keysByName = new TreeMap<>();
@@ -48,13 +48,13 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
         Map<String, SortedMap<Integer, String>> elementsByKey = new HashMap<>();
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String name = variable.getKey();
-            Matcher element = ELEMENT.matcher(name);
-            String key = keysByLetters.get(letters(name));
-            String listKey = element.matches() ? keysByLetters.get(letters(element.group(1))) : null;
+            Matcher element = LIST_ELEMENT.matcher(name);
+            String key = keysByNormalizedName.get(normalizeName(name));
+            String listKey = element.matches() ? keysByNormalizedName.get(normalizeName(element.group(1))) : null;
             Object value;
             if (key != null) {
-                value = parse(variable.getValue(), key, options.get(key) == DriverOptions.Type.LIST);
-            } else if (listKey != null && options.get(listKey) == DriverOptions.Type.LIST) {
+                value = parseValue(variable.getValue(), key, options.get(key) == DriverOptions.ValueType.LIST);
+            } else if (listKey != null && options.get(listKey) == DriverOptions.ValueType.LIST) {
                 key = listKey;
                 SortedMap<Integer, String> elements = elementsByKey.computeIfAbsent(key, absent -> new TreeMap<>());
                 elements.put(
@@ -72,7 +72,7 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
         return new DriverVariables(values, keysByName, unknownNames);
     }
 
-    private static Object parse(String text, String key, boolean isList) {
+    private static Object parseValue(String text, String key, boolean isList) {
         if (isList) {
             return Arrays.stream(text.split(",", -1))
                     .map(String::strip)
@@ -84,11 +84,11 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
     }
 
     private static boolean hasPrefix(String name) {
-        return letters(name).startsWith(PREFIX);
+        return normalizeName(name).startsWith(PREFIX);
     }
 
     /** Returns the letters and digits of a key or a variable's name, in upper case. All spellings of one setting have the same result. */
-    public static String letters(String name) {
+    public static String normalizeName(String name) {
         return name.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "");
     }
 }

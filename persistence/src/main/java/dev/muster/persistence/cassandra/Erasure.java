@@ -9,12 +9,12 @@ final class Erasure {
     static final long TIMESTAMP_MICROS = 253_402_300_799_000_000L;
 
     /** An erased entity continues from the next multiple of this number. It equals {@code Lives.APART} of the sharding module. */
-    static final long LIFE_SPAN = 1 << 20;
+    static final long GENERATION_SPAN = 1 << 20;
 
     private Erasure() {}
 
     /** Returns whether a deletion up to this sequence number ends a life. */
-    static boolean endsLife(long sequenceNr) {
-        return sequenceNr > 0 && sequenceNr % LIFE_SPAN == 0;
+    static boolean endsGeneration(long sequenceNr) {
+        return sequenceNr > 0 && sequenceNr % GENERATION_SPAN == 0;
     }
 }

@@ -34,18 +34,18 @@ final class EventIndexTables implements EventIndex {
     private static final String ADD_ENTRY =
             "INSERT INTO ${keyspace}.news (entity_type, second, slice_group, persistence_id, first_nr, last_nr)"
                     + " VALUES (?, ?, ?, ?, ?, ?) USING TIMESTAMP ?";
-    private static final String CLOSED = "SELECT second FROM ${keyspace}.news_closed WHERE entity_type = ?";
+    private static final String SELECT_CLOSED = "SELECT second FROM ${keyspace}.news_closed WHERE entity_type = ?";
 
     /** The latest timestamp wins. With the second as its own timestamp, no reader reopens what another has closed. */
     private static final String CLOSE =
             "UPDATE ${keyspace}.news_closed USING TIMESTAMP ? SET second = ? WHERE entity_type = ?";
 
-    private static final String SECONDS = "SELECT second FROM ${keyspace}.news_second"
+    private static final String SELECT_SECONDS = "SELECT second FROM ${keyspace}.news_second"
             + " WHERE entity_type = ? AND day = ? AND second >= ? AND second <= ? LIMIT " + MAX_ROWS;
-    private static final String ENTRIES = "SELECT persistence_id, first_nr, last_nr, WRITETIME(last_nr)"
+    private static final String SELECT_ENTRIES = "SELECT persistence_id, first_nr, last_nr, WRITETIME(last_nr)"
             + " FROM ${keyspace}.news WHERE entity_type = ? AND second = ?";
-    private static final String ENTRIES_OF_GROUPS = ENTRIES + " AND slice_group IN ? LIMIT " + MAX_ROWS;
-    private static final String ENTRIES_OF_GROUP = ENTRIES + " AND slice_group = ?";
+    private static final String ENTRIES_OF_GROUPS = SELECT_ENTRIES + " AND slice_group IN ? LIMIT " + MAX_ROWS;
+    private static final String ENTRIES_OF_GROUP = SELECT_ENTRIES + " AND slice_group = ?";
     private static final String ENTRY_OF_ENTITY = ENTRIES_OF_GROUP
             + " AND persistence_id = ? AND first_nr <= ? ORDER BY persistence_id DESC, first_nr DESC LIMIT 1";
 
@@ -65,12 +65,12 @@ final class EventIndexTables implements EventIndex {
                         ADD_ENTRY,
                         entry.type(),
                         entry.second(),
-                        groupOf(id),
+                        sliceGroupOf(id),
                         id,
-                        entry.first(),
-                        entry.last(),
+                        entry.firstSequenceNr(),
+                        entry.lastSequenceNr(),
                         entry.cellTimestamp())
-                .thenCombine(addSecond(entry.type(), entry.second()), (one, other) -> true);
+                .thenCombine(addSecond(entry.type(), entry.second()), (entryAdded, secondAdded) -> true);
     }
 
     private CompletableFuture<Boolean> addSecond(String type, long second) {
@@ -86,50 +86,51 @@ final class EventIndexTables implements EventIndex {
 
     /** Nothing was stored before the tables were created. */
     @Override
-    public CompletableFuture<Long> closed(String type) {
-        return session.execute(CLOSED, type).thenCombine(session.store(), (rows, store) -> {
+    public CompletableFuture<Long> readLastClosedSecond(String type) {
+        return session.execute(SELECT_CLOSED, type).thenCombine(session.storeIdentity(), (rows, store) -> {
             Row row = rows.one();
-            return row == null ? store.madeSecond() - 1 : row.getLong(0);
+            return row == null ? store.createdSecond() - 1 : row.getLong(0);
         });
     }
 
     @Override
-    public CompletableFuture<Boolean> close(String type, long second) {
+    public CompletableFuture<Boolean> closeUpTo(String type, long second) {
         return session.execute(CLOSE, second * MICROS_PER_SECOND, second, type).thenApply(AsyncResultSet::wasApplied);
     }
 
     @Override
-    public CompletableFuture<Seconds> seconds(String type, long from, long to) {
-        long day = from / SECONDS_PER_DAY;
-        long last = Math.min(to, (day + 1) * SECONDS_PER_DAY - 1);
-        return rows(SECONDS, type, day, from, last).thenApply(rows -> {
+    public CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long fromSecond, long toSecond) {
+        long day = fromSecond / SECONDS_PER_DAY;
+        long last = Math.min(toSecond, (day + 1) * SECONDS_PER_DAY - 1);
+        return queryAllRows(SELECT_SECONDS, type, day, fromSecond, last).thenApply(rows -> {
             List<Long> filled = rows.stream().map(row -> row.getLong(0)).toList();
-            return new Seconds(filled, (filled.size() < MAX_ROWS ? last : filled.get(MAX_ROWS - 1)) + 1);
+            return new SecondsPage(filled, (filled.size() < MAX_ROWS ? last : filled.get(MAX_ROWS - 1)) + 1);
         });
     }
 
     /** Returns the entries of a closed second, in order. That takes one request unless the second has very many. */
-    CompletableFuture<List<IndexEntry>> entries(String type, long second, Slices slices) {
+    CompletableFuture<List<IndexEntry>> readEntries(String type, long second, Slices slices) {
         List<Integer> groups = IntStream.rangeClosed(
                         slices.first() / SLICES_PER_GROUP, slices.last() / SLICES_PER_GROUP)
                 .boxed()
                 .toList();
-        return rows(ENTRIES_OF_GROUPS, type, second, groups)
-                .thenCompose(rows -> rows.size() < MAX_ROWS ? completedFuture(rows) : rowsByGroup(type, second, groups))
+        return queryAllRows(ENTRIES_OF_GROUPS, type, second, groups)
+                .thenCompose(
+                        rows -> rows.size() < MAX_ROWS ? completedFuture(rows) : queryEachGroup(type, second, groups))
                 .thenApply(rows -> rows.stream()
-                        .map(row -> entry(row, second))
-                        .filter(entry -> isIn(slices, entry))
+                        .map(row -> parseEntry(row, second))
+                        .filter(entry -> isInSlices(slices, entry))
                         .sorted(IndexEntry.ORDER)
                         .toList());
     }
 
-    private CompletableFuture<List<Row>> rowsByGroup(String type, long second, List<Integer> groups) {
+    private CompletableFuture<List<Row>> queryEachGroup(String type, long second, List<Integer> groups) {
         CompletableFuture<List<Row>> all = completedFuture(new ArrayList<>());
         for (int group : groups) {
-            all = all.thenCompose(
-                    into -> rows(ENTRIES_OF_GROUP, type, second, group).thenApply(rows -> {
-                        into.addAll(rows);
-                        return into;
+            all = all.thenCompose(collected -> queryAllRows(ENTRIES_OF_GROUP, type, second, group)
+                    .thenApply(rows -> {
+                        collected.addAll(rows);
+                        return collected;
                     }));
         }
         return all;
@@ -142,39 +143,40 @@ final class EventIndexTables implements EventIndex {
         if (original.isPresent()) {
             long lastSecond = Math.min(original.getAsLong() + MAX_LISTING_DELAY_SECONDS, entry.second() - 1);
             for (long second = original.getAsLong(); second <= lastSecond; second++) {
-                isListed = isListed.thenCombine(isListedUnder(second, entry), Boolean::logicalOr);
+                isListed = isListed.thenCombine(isIndexedUnder(second, entry), Boolean::logicalOr);
             }
         }
         return isListed;
     }
 
-    private CompletableFuture<Boolean> isListedUnder(long second, IndexEntry entry) {
+    private CompletableFuture<Boolean> isIndexedUnder(long second, IndexEntry entry) {
         String id = entry.persistenceId();
-        return rows(ENTRY_OF_ENTITY, entry.type(), second, groupOf(id), id, entry.first())
-                .thenApply(rows -> !rows.isEmpty() && entry(rows.get(0), second).last() >= entry.last());
+        return queryAllRows(ENTRY_OF_ENTITY, entry.type(), second, sliceGroupOf(id), id, entry.firstSequenceNr())
+                .thenApply(rows ->
+                        !rows.isEmpty() && parseEntry(rows.get(0), second).lastSequenceNr() >= entry.lastSequenceNr());
     }
 
-    private static IndexEntry entry(Row row, long second) {
+    private static IndexEntry parseEntry(Row row, long second) {
         return new IndexEntry(second, row.getString(0), row.getLong(1), row.getLong(2), row.getLong(3));
     }
 
-    private static int groupOf(String persistenceId) {
+    private static int sliceGroupOf(String persistenceId) {
         return Slices.of(persistenceId) / SLICES_PER_GROUP;
     }
 
-    private static boolean isIn(Slices slices, IndexEntry entry) {
+    private static boolean isInSlices(Slices slices, IndexEntry entry) {
         int slice = Slices.of(entry.persistenceId());
         return slice >= slices.first() && slice <= slices.last();
     }
 
-    private CompletableFuture<List<Row>> rows(String cql, Object... values) {
-        return session.execute(cql, values).thenCompose(page -> collect(page, new ArrayList<>()));
+    private CompletableFuture<List<Row>> queryAllRows(String cql, Object... values) {
+        return session.execute(cql, values).thenCompose(page -> collectPages(page, new ArrayList<>()));
     }
 
-    private static CompletableFuture<List<Row>> collect(AsyncResultSet page, List<Row> into) {
-        page.currentPage().forEach(into::add);
+    private static CompletableFuture<List<Row>> collectPages(AsyncResultSet page, List<Row> collected) {
+        page.currentPage().forEach(collected::add);
         return page.hasMorePages()
-                ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> collect(next, into))
-                : completedFuture(into);
+                ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> collectPages(next, collected))
+                : completedFuture(collected);
     }
 }

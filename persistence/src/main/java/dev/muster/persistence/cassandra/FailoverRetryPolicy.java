@@ -27,23 +27,23 @@ public final class FailoverRetryPolicy implements RetryPolicy {
     @Override
     public RetryDecision onReadTimeout(
             Request request, ConsistencyLevel level, int required, int received, boolean hasData, int retries) {
-        return afterServerError(retries);
+        return decideAfterServerError(retries);
     }
 
     @Override
     public RetryDecision onWriteTimeout(
             Request request, ConsistencyLevel level, WriteType type, int required, int received, int retries) {
-        return afterServerError(retries);
+        return decideAfterServerError(retries);
     }
 
     @Override
     public RetryDecision onUnavailable(Request request, ConsistencyLevel level, int required, int alive, int retries) {
-        return afterServerError(retries);
+        return decideAfterServerError(retries);
     }
 
     @Override
     public RetryDecision onErrorResponse(Request request, CoordinatorException error, int retries) {
-        return afterServerError(retries);
+        return decideAfterServerError(retries);
     }
 
     @Override
@@ -53,7 +53,7 @@ public final class FailoverRetryPolicy implements RetryPolicy {
                 : RetryDecision.RETHROW;
     }
 
-    private static RetryDecision afterServerError(int retries) {
+    private static RetryDecision decideAfterServerError(int retries) {
         return retries < MAX_RETRIES ? RetryDecision.RETRY_NEXT : RetryDecision.RETHROW;
     }
 

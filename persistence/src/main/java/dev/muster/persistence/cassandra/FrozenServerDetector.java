@@ -8,7 +8,7 @@ import com.datastax.oss.driver.internal.core.channel.DriverChannel;
 import com.datastax.oss.driver.internal.core.pool.ChannelPool;
 import com.datastax.oss.driver.internal.core.session.DefaultSession;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,12 +39,12 @@ import org.slf4j.Logger;
 final class FrozenServerDetector {
     private static final Logger LOG = OneLineLogger.of(FrozenServerDetector.class);
 
-    private static final Duration SLOW_REQUEST = Duration.ofMillis(300);
+    private static final Duration SLOW_REQUEST_THRESHOLD = Duration.ofMillis(300);
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration CHECK_PAUSE = Duration.ofMillis(500);
+    private static final Duration CHECK_BACKOFF = Duration.ofMillis(500);
 
     /** Keeps an overloaded cluster from having its requests chased from server to server. */
-    private static final Duration DISCONNECT_PAUSE = Duration.ofSeconds(3);
+    private static final Duration DISCONNECT_BACKOFF = Duration.ofSeconds(3);
 
     /** How many servers without requests in flight are pinged for comparison. */
     private static final int IDLE_SERVERS_PINGED = 2;
@@ -55,7 +55,7 @@ final class FrozenServerDetector {
             .setIdempotent(false)
             .setTimeout(PING_TIMEOUT);
 
-    private enum Ping {
+    private enum PingResult {
         ANSWERED,
         TIMED_OUT,
         FAILED
@@ -78,16 +78,16 @@ final class FrozenServerDetector {
 
     private void checkWhilePending(CompletableFuture<?> request) {
         CompletableFuture<?> unused = request.copy()
-                .orTimeout(SLOW_REQUEST.toMillis(), TimeUnit.MILLISECONDS)
+                .orTimeout(SLOW_REQUEST_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((result, failure) -> {
                     if (failure instanceof TimeoutException && !session.isClosed()) {
-                        check();
+                        checkServers();
                         checkWhilePending(request);
                     }
                 });
     }
 
-    private void check() {
+    private void checkServers() {
         if (session.getPools().size() < 2 || !isChecking.compareAndSet(false, true)) {
             return;
         }
@@ -98,15 +98,15 @@ final class FrozenServerDetector {
                 .thenCompose(hasDisconnected -> new CompletableFuture<Boolean>()
                         .completeOnTimeout(
                                 true,
-                                (hasDisconnected ? DISCONNECT_PAUSE : CHECK_PAUSE).toMillis(),
+                                (hasDisconnected ? DISCONNECT_BACKOFF : CHECK_BACKOFF).toMillis(),
                                 TimeUnit.MILLISECONDS))
                 .thenRun(() -> isChecking.set(false));
     }
 
-    private CompletableFuture<Map<ChannelPool, CompletableFuture<Ping>>> pingServers() {
+    private CompletableFuture<Map<ChannelPool, CompletableFuture<PingResult>>> pingServers() {
         List<ChannelPool> pools = new ArrayList<>(session.getPools().values());
         Collections.shuffle(pools);
-        Map<ChannelPool, CompletableFuture<Ping>> pings = new LinkedHashMap<>();
+        Map<ChannelPool, CompletableFuture<PingResult>> pings = new LinkedHashMap<>();
         int idle = 0;
         for (ChannelPool pool : pools) {
             if (pool.size() > 0 && (pool.getInFlight() > 0 || idle++ < IDLE_SERVERS_PINGED)) {
@@ -117,20 +117,21 @@ final class FrozenServerDetector {
                 .thenApply(done -> pings);
     }
 
-    private CompletableFuture<Ping> ping(ChannelPool pool) {
+    private CompletableFuture<PingResult> ping(ChannelPool pool) {
         return session.executeAsync(PING.setNode(pool.getNode()))
                 .toCompletableFuture()
-                .thenApply(rows -> Ping.ANSWERED)
-                .exceptionally(failure ->
-                        Stages.cause(failure) instanceof DriverTimeoutException ? Ping.TIMED_OUT : Ping.FAILED);
+                .thenApply(rows -> PingResult.ANSWERED)
+                .exceptionally(failure -> PluginFutures.unwrap(failure) instanceof DriverTimeoutException
+                        ? PingResult.TIMED_OUT
+                        : PingResult.FAILED);
     }
 
-    private static boolean disconnectFrozen(Map<ChannelPool, CompletableFuture<Ping>> pings) {
-        if (pings.values().stream().noneMatch(ping -> ping.join() == Ping.ANSWERED)) {
+    private static boolean disconnectFrozen(Map<ChannelPool, CompletableFuture<PingResult>> pings) {
+        if (pings.values().stream().noneMatch(ping -> ping.join() == PingResult.ANSWERED)) {
             return false;
         }
         List<ChannelPool> frozen = pings.entrySet().stream()
-                .filter(ping -> ping.getValue().join() == Ping.TIMED_OUT)
+                .filter(ping -> ping.getValue().join() == PingResult.TIMED_OUT)
                 .map(Map.Entry::getKey)
                 .toList();
         frozen.forEach(FrozenServerDetector::disconnect);

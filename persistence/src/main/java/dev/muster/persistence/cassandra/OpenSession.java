@@ -14,14 +14,14 @@ import java.util.concurrent.ConcurrentHashMap;
 final class OpenSession {
     private final CqlSession session;
     private final String keyspace;
-    private final StoreIdentity store;
+    private final StoreIdentity storeIdentity;
     private final FrozenServerDetector detector;
     private final Map<String, CompletableFuture<PreparedStatement>> prepared = new ConcurrentHashMap<>();
 
-    OpenSession(CqlSession session, String keyspace, StoreIdentity store) {
+    OpenSession(CqlSession session, String keyspace, StoreIdentity storeIdentity) {
         this.session = session;
         this.keyspace = keyspace;
-        this.store = store;
+        this.storeIdentity = storeIdentity;
         this.detector = new FrozenServerDetector(session);
     }
 
@@ -29,8 +29,8 @@ final class OpenSession {
         return session;
     }
 
-    StoreIdentity store() {
-        return store;
+    StoreIdentity storeIdentity() {
+        return storeIdentity;
     }
 
     CompletableFuture<AsyncResultSet> execute(Statement<?> statement, String profile) {
@@ -38,9 +38,9 @@ final class OpenSession {
     }
 
     CompletableFuture<PreparedStatement> prepare(String cql) {
-        CompletableFuture<PreparedStatement> known = prepared.get(cql);
-        if (known != null && !known.isCompletedExceptionally()) {
-            return known;
+        CompletableFuture<PreparedStatement> cached = prepared.get(cql);
+        if (cached != null && !cached.isCompletedExceptionally()) {
+            return cached;
         }
         CompletableFuture<PreparedStatement> preparing =
                 detector.watch(session.prepareAsync(SimpleStatement.newInstance(cql.replace("${keyspace}", keyspace))

@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,15 +49,15 @@ final class QuorumMonitor {
 
     /** Updates the fault. Completes with the duration of the current outage, which is zero if there is none. */
     CompletableFuture<Duration> check(OpenSession session) {
-        boolean isProven = hasWritten;
+        boolean isQuorumProven = hasWritten;
         hasWritten = false;
-        CompletableFuture<?> answer = isProven ? completedFuture(true) : probeWithConfirmation(session);
+        CompletableFuture<?> answer = isQuorumProven ? completedFuture(true) : probeWithConfirmation(session);
         return answer.handle((rows, failure) -> {
             if (failure == null) {
-                onQuorum();
+                onQuorumAvailable();
                 return Duration.ZERO;
             }
-            return session.session().isClosed() ? Duration.ZERO : onNoQuorum(Stages.cause(failure));
+            return session.session().isClosed() ? Duration.ZERO : onQuorumUnavailable(PluginFutures.unwrap(failure));
         });
     }
 
@@ -82,17 +82,18 @@ final class QuorumMonitor {
     }
 
     /** Ends the current outage, if there is one. */
-    void onQuorum() {
+    void onQuorumAvailable() {
         if (outage != null) {
             outage = null;
-            LOG.info("A quorum of the keyspace [{}] answers again", keyspace);
+            LOG.info("A quorum of the keyspace [{}] is available again", keyspace);
         }
     }
 
-    private Duration onNoQuorum(Throwable cause) {
+    private Duration onQuorumUnavailable(Throwable cause) {
         Outage previous = outage;
         Outage current = new Outage(
-                previous == null ? System.nanoTime() : previous.startNanos(), Failures.noQuorum(keyspace, cause));
+                previous == null ? System.nanoTime() : previous.startNanos(),
+                CassandraFailures.noQuorumMessage(keyspace, cause));
         outage = current;
         if (previous == null) {
             LOG.warn("{}", current.description());

@@ -13,10 +13,10 @@ import java.util.function.Supplier;
 final class RequestLimiter {
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
     private final Executor executor;
-    private int free;
+    private int availablePermits;
 
     RequestLimiter(int maxInFlight, Executor executor) {
-        this.free = maxInFlight;
+        this.availablePermits = maxInFlight;
         this.executor = executor;
     }
 
@@ -25,8 +25,8 @@ final class RequestLimiter {
     }
 
     private synchronized CompletableFuture<Boolean> acquire() {
-        if (free > 0) {
-            free--;
+        if (availablePermits > 0) {
+            availablePermits--;
             return CompletableFuture.completedFuture(true);
         }
         CompletableFuture<Boolean> permit = new CompletableFuture<>();
@@ -37,7 +37,7 @@ final class RequestLimiter {
     private synchronized void release() {
         CompletableFuture<Boolean> next = waiting.poll();
         if (next == null) {
-            free++;
+            availablePermits++;
         } else {
             executor.execute(() -> next.complete(true));
         }

@@ -2,8 +2,8 @@ package dev.muster.persistence.cassandra;
 
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.typesafe.config.ConfigException;
-import dev.muster.persistence.command.Arguments;
-import dev.muster.persistence.command.Outcome;
+import dev.muster.persistence.command.CommandArguments;
+import dev.muster.persistence.command.StoreCommandResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,21 +22,21 @@ public final class SchemaCommand {
               --copies DC=N,...        the same for several data centers
             """ + ServerOptions.USAGE;
 
-    private static final String FACTOR = "[1-9][0-9]?";
+    private static final String FACTOR_PATTERN = "[1-9][0-9]?";
     private static final int DEFAULT_FACTOR = 3;
-    private static final long APPLY_LIMIT_SECONDS = 300;
+    private static final long APPLY_TIMEOUT_SECONDS = 300;
 
     static final class Options {
         String action = "";
 
         @Option(names = "--print", arity = "0")
-        void print(boolean isGiven) {
-            action = isGiven ? "--print" : action;
+        void setPrint(boolean isPresent) {
+            action = isPresent ? "--print" : action;
         }
 
         @Option(names = "--apply", arity = "0")
-        void apply(boolean isGiven) {
-            action = isGiven ? "--apply" : action;
+        void setApply(boolean isPresent) {
+            action = isPresent ? "--apply" : action;
         }
 
         @Option(names = "--copies")
@@ -55,7 +55,7 @@ public final class SchemaCommand {
      * @param arguments see the usage
      */
     public static void main(String[] arguments) throws Exception {
-        Outcome.exitWith(() -> new Outcome(0, run(List.of(arguments))));
+        StoreCommandResult.runAndExit(() -> new StoreCommandResult(0, run(List.of(arguments))));
     }
 
     /**
@@ -68,45 +68,48 @@ public final class SchemaCommand {
      */
     static String run(List<String> arguments) {
         Options options = new Options();
-        Arguments.read(options, arguments, word -> false, USAGE);
+        CommandArguments.parse(options, arguments, word -> false, USAGE);
         CassandraSettings settings = CassandraSettings.from(options.servers.config());
-        Replication wanted = parseCopies(options.copies, settings.driver().getString(DriverSettings.DATACENTER));
+        KeyspaceReplication requested =
+                parseCopies(options.copies, settings.driver().getString(DriverSettings.DATACENTER));
         return switch (options.action) {
-            case "--print" -> Tables.script(settings.keyspace(), wanted.toCql());
-            case "--apply" -> apply(settings, wanted, options.copies != null);
+            case "--print" -> CassandraSchema.renderScript(settings.keyspace(), requested.toCql());
+            case "--apply" -> apply(settings, requested, options.copies != null);
             default -> throw new IllegalArgumentException(USAGE);
         };
     }
 
-    private static Replication parseCopies(@Nullable String copies, String localDatacenter) {
+    private static KeyspaceReplication parseCopies(@Nullable String copies, String localDatacenter) {
         SortedMap<String, Integer> factors = new TreeMap<>();
-        if (copies == null || copies.matches(FACTOR)) {
+        if (copies == null || copies.matches(FACTOR_PATTERN)) {
             factors.put(localDatacenter, copies == null ? DEFAULT_FACTOR : Integer.parseInt(copies));
-            return new Replication(factors, true);
+            return new KeyspaceReplication(factors, true);
         }
         for (String entry : copies.split(",", -1)) {
             String[] parts = entry.split("=", -1);
-            if (!entry.matches("[\\w.-]+=" + FACTOR) || factors.put(parts[0], Integer.parseInt(parts[1])) != null) {
-                throw Arguments.unusable("--copies " + copies, USAGE);
+            if (!entry.matches("[\\w.-]+=" + FACTOR_PATTERN)
+                    || factors.put(parts[0], Integer.parseInt(parts[1])) != null) {
+                throw CommandArguments.invalidArguments("--copies " + copies, USAGE);
             }
         }
-        return new Replication(factors, true);
+        return new KeyspaceReplication(factors, true);
     }
 
-    private static String apply(CassandraSettings settings, Replication wanted, boolean isExplicit) {
-        try (CqlSession session = Sessions.await(Sessions.open(settings.driver()))) {
-            Map<String, Integer> servers = Replication.serversByDatacenter(session);
-            Optional<Replication> existing = Sessions.await(Replication.read(session, settings.keyspace()));
+    private static String apply(CassandraSettings settings, KeyspaceReplication requested, boolean isExplicit) {
+        try (CqlSession session = DriverSessions.await(DriverSessions.open(settings.driver()))) {
+            Map<String, Integer> servers = KeyspaceReplication.countServersByDatacenter(session);
+            Optional<KeyspaceReplication> existing =
+                    DriverSessions.await(KeyspaceReplication.read(session, settings.keyspace()));
             if (existing.isEmpty()) {
-                requireServers(wanted, servers);
+                requireEnoughServers(requested, servers);
             }
-            Replication actual = existing.orElse(wanted);
-            boolean isAgreed =
-                    Sessions.await(Tables.create(session, settings.keyspace(), wanted.toCql()), APPLY_LIMIT_SECONDS);
-            StoreIdentity store = Sessions.await(Tables.require(session, settings));
+            KeyspaceReplication actual = existing.orElse(requested);
+            boolean isAgreed = DriverSessions.await(
+                    CassandraSchema.create(session, settings.keyspace(), requested.toCql()), APPLY_TIMEOUT_SECONDS);
+            StoreIdentity store = DriverSessions.await(CassandraSchema.verifyOrCreate(session, settings));
 
-            List<String> warnings = new ArrayList<>(actual.warnings(settings, servers));
-            if (isExplicit && !actual.factors().equals(wanted.factors())) {
+            List<String> warnings = new ArrayList<>(actual.findWarnings(settings, servers));
+            if (isExplicit && !actual.factors().equals(requested.factors())) {
                 warnings.add("--copies was ignored, because the keyspace already exists with replication "
                         + actual.toCql() + ". Change it with ALTER KEYSPACE, then run a full repair.");
             }
@@ -122,8 +125,8 @@ public final class SchemaCommand {
     }
 
     /** Replicas without a server count as down from the start. */
-    private static void requireServers(Replication wanted, Map<String, Integer> servers) {
-        wanted.factors().forEach((datacenter, factor) -> {
+    private static void requireEnoughServers(KeyspaceReplication requested, Map<String, Integer> servers) {
+        requested.factors().forEach((datacenter, factor) -> {
             int available = servers.getOrDefault(datacenter, 0);
             if (factor > available) {
                 throw new IllegalStateException("--copies must be at most the number of servers in " + datacenter + ", "

@@ -16,32 +16,32 @@ import picocli.CommandLine.Option;
 public final class ServerOptions {
     /** What they are, for a usage. */
     public static final String USAGE = """
-              --servers HOST:PORT,...  where Cassandra is; default 127.0.0.1:9042
-              --datacenter NAME        the data centre that keeps the tables; default datacenter1
+              --servers HOST:PORT,...  the Cassandra contact points; default 127.0.0.1:9042
+              --datacenter NAME        the local data center; default datacenter1
               --keyspace NAME          default muster
               --config FILE            an application.conf with the same settings, and with TLS and authentication""";
 
     private static final Logger LOG = OneLineLogger.of(ServerOptions.class);
     private static final String DATACENTER = DriverSettings.ROOT + "." + DriverSettings.DATACENTER;
 
-    private final Map<String, Object> chosen = new HashMap<>();
+    private final Map<String, Object> overrides = new HashMap<>();
 
     @Option(names = "--config")
     private String file = "";
 
     @Option(names = "--servers")
-    void servers(String servers) {
-        chosen.put(DriverSettings.CONTACT_POINTS, List.of(servers.split(",", -1)));
+    void setServers(String servers) {
+        overrides.put(DriverSettings.CONTACT_POINTS, List.of(servers.split(",", -1)));
     }
 
     @Option(names = "--datacenter")
-    void datacenter(String name) {
-        chosen.put(DATACENTER, name);
+    void setDatacenter(String name) {
+        overrides.put(DATACENTER, name);
     }
 
     @Option(names = "--keyspace")
-    void keyspace(String name) {
-        chosen.put("muster.persistence.cassandra.keyspace", name);
+    void setKeyspace(String name) {
+        overrides.put("muster.persistence.cassandra.keyspace", name);
     }
 
     /**
@@ -55,19 +55,22 @@ public final class ServerOptions {
 
     /** Options override environment variables, which override the file, as on a node. */
     Config config(Map<String, String> environment) {
-        Config written = file.isEmpty()
+        Config fileConfig = file.isEmpty()
                 ? ConfigFactory.empty()
                 : ConfigFactory.parseFile(
                         new File(file), ConfigParseOptions.defaults().setAllowMissing(false));
         Map<String, Object> defaults =
                 Map.of(DriverSettings.CONTACT_POINTS, List.of("127.0.0.1:9042"), DATACENTER, "datacenter1");
-        Config files = written.withFallback(ConfigFactory.parseMap(defaults))
+        Config files = fileConfig
+                .withFallback(ConfigFactory.parseMap(defaults))
                 .withFallback(ConfigFactory.load())
                 .resolve();
         DriverVariables variables = DriverVariables.read(environment, files);
         if (!variables.unknownNames().isEmpty()) {
             LOG.warn("These variables match no setting of the Cassandra driver: {}", variables.unknownNames());
         }
-        return ConfigFactory.parseMap(chosen).withFallback(variables.values()).withFallback(files);
+        return ConfigFactory.parseMap(overrides)
+                .withFallback(variables.values())
+                .withFallback(files);
     }
 }

@@ -6,8 +6,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.cassandra.index.Clock;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.cassandra.index.AsyncClock;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -27,11 +27,11 @@ import org.slf4j.Logger;
  * <p>It takes the median of three readings (Cristian's algorithm) and continues with the monotonic clock, so a jump of the
  * node's wall clock has no effect either. While the store is in use, it measures again once a minute. Thread safe.
  */
-final class StoreClock implements Clock, Extension {
+final class StoreClock implements AsyncClock, Extension {
     private static final Logger LOG = OneLineLogger.of(StoreClock.class);
     private static final Id ID = new Id();
     private static final String NOW = "SELECT toUnixTimestamp(now()) FROM system.local";
-    private static final int READINGS = 3;
+    private static final int SAMPLE_COUNT = 3;
     private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Within this distance of the servers, the node's own clock is more precise than the measurement. */
@@ -40,7 +40,7 @@ final class StoreClock implements Clock, Extension {
     private static final long MIN_REPORTED_SKEW_MILLIS = 2000;
 
     private final CassandraSession session;
-    private final Clock local;
+    private final AsyncClock local;
     private final JournalMetrics metrics;
 
     /** The store's time minus the monotonic clock. */
@@ -52,9 +52,9 @@ final class StoreClock implements Clock, Extension {
     private boolean isSkewReported;
 
     /** How far the node's wall clock is ahead of one server, give or take {@code errorMillis}. */
-    private record Reading(long skewMillis, long errorMillis) {}
+    private record SkewSample(long skewMillis, long errorMillis) {}
 
-    StoreClock(CassandraSession session, Clock local, JournalMetrics metrics) {
+    StoreClock(CassandraSession session, AsyncClock local, JournalMetrics metrics) {
         this.session = session;
         this.local = local;
         this.metrics = metrics;
@@ -66,7 +66,7 @@ final class StoreClock implements Clock, Extension {
     }
 
     /** Completes once the clock has been measured. Before that, {@link #millis} is the node's own time. */
-    CompletableFuture<Boolean> ready() {
+    CompletableFuture<Boolean> whenMeasured() {
         return isMeasured ? completedFuture(true) : measure();
     }
 
@@ -85,55 +85,55 @@ final class StoreClock implements Clock, Extension {
     }
 
     @Override
-    public CompletableFuture<Boolean> after(Duration delay) {
-        return local.after(delay);
+    public CompletableFuture<Boolean> completeAfter(Duration delay) {
+        return local.completeAfter(delay);
     }
 
     private synchronized CompletableFuture<Boolean> measure() {
         if (measurement.isDone()) {
-            List<CompletableFuture<Reading>> readings =
-                    Stream.generate(this::read).limit(READINGS).toList();
-            measurement = CompletableFuture.allOf(readings.toArray(CompletableFuture[]::new))
-                    .thenApply(all -> adopt(readings.stream()
+            List<CompletableFuture<SkewSample>> samples =
+                    Stream.generate(this::sampleSkew).limit(SAMPLE_COUNT).toList();
+            measurement = CompletableFuture.allOf(samples.toArray(CompletableFuture[]::new))
+                    .thenApply(all -> applySkew(samples.stream()
                             .map(CompletableFuture::join)
-                            .sorted(Comparator.comparingLong(Reading::skewMillis))
+                            .sorted(Comparator.comparingLong(SkewSample::skewMillis))
                             .toList()
-                            .get(READINGS / 2)));
+                            .get(SAMPLE_COUNT / 2)));
         }
         return measurement;
     }
 
-    private CompletableFuture<Reading> read() {
+    private CompletableFuture<SkewSample> sampleSkew() {
         return session.bind(NOW)
                 .thenCompose(query -> {
                     long sentNanos = local.nanos();
                     return session.execute(query).thenApply(rows -> {
                         long errorMillis = TimeUnit.NANOSECONDS.toMillis(local.nanos() - sentNanos) / 2;
                         long serverMillis = Objects.requireNonNull(rows.one()).getLong(0) + errorMillis;
-                        return new Reading(local.millis() - serverMillis, errorMillis);
+                        return new SkewSample(local.millis() - serverMillis, errorMillis);
                     });
                 })
-                .exceptionallyCompose(failure -> Stages.cause(failure) instanceof QueryValidationException
-                        ? completedFuture(new Reading(0, 0)) // A compatible product may lack the function.
+                .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof QueryValidationException
+                        ? completedFuture(new SkewSample(0, 0)) // A compatible product may lack the function.
                         : failedFuture(failure));
     }
 
-    private synchronized boolean adopt(Reading median) {
-        long certainMillis = Math.abs(median.skewMillis()) - median.errorMillis();
-        long skewMillis = certainMillis <= TOLERANCE_MILLIS ? 0 : median.skewMillis();
+    private synchronized boolean applySkew(SkewSample median) {
+        long minSkewMillis = Math.abs(median.skewMillis()) - median.errorMillis();
+        long skewMillis = minSkewMillis <= TOLERANCE_MILLIS ? 0 : median.skewMillis();
         offsetMillis = local.millis() - skewMillis - monotonicMillis();
         measuredNanos = local.nanos();
         isMeasured = true;
         metrics.recordClockSkew(Duration.ofMillis(skewMillis));
-        boolean isWrong = certainMillis >= MIN_REPORTED_SKEW_MILLIS;
-        if (isWrong && !isSkewReported) {
+        boolean isSkewed = minSkewMillis >= MIN_REPORTED_SKEW_MILLIS;
+        if (isSkewed && !isSkewReported) {
             LOG.warn(
                     "The clock of this node is {} s {} the Cassandra servers. The event index uses the servers' time, but"
                             + " now() and the reminders of entities on this node are off by as much. Check NTP",
                     Math.round(Math.abs(skewMillis) / 1000.0),
                     skewMillis > 0 ? "ahead of" : "behind");
         }
-        isSkewReported = isWrong;
+        isSkewReported = isSkewed;
         return true;
     }
 
@@ -144,7 +144,7 @@ final class StoreClock implements Clock, Extension {
     private static final class Id extends AbstractExtensionId<StoreClock> {
         @Override
         public StoreClock createExtension(ExtendedActorSystem system) {
-            return new StoreClock(CassandraSession.of(system), Clock.SYSTEM, JournalMetrics.of(system));
+            return new StoreClock(CassandraSession.of(system), AsyncClock.SYSTEM, JournalMetrics.of(system));
         }
     }
 }

@@ -6,8 +6,8 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.ServerOptions;
-import dev.muster.persistence.command.Arguments;
-import dev.muster.persistence.command.Outcome;
+import dev.muster.persistence.command.CommandArguments;
+import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.sqlite.DataOption;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteWitness;
@@ -25,21 +25,21 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code ./muster ctl cluster}: shows the record of a cluster, and lets it go on without members that are lost for good. */
 public final class ClusterCommand {
-    private static final String CONFIRM = "--they-are-stopped";
+    private static final String CONFIRM_FLAG = "--they-are-stopped";
 
     private static final String USAGE = """
             usage: muster ctl cluster show NAME [OPTIONS]
                    muster ctl cluster without NAME HOST:PORT,... [--they-are-stopped] [OPTIONS]
-              show                     which members count in the cluster NAME
-              without                  lets the others go on without these, which are lost for good, where they are too few to do so by
-                                       themselves; says first what it would do
-              --they-are-stopped       does it. Make sure that none of them runs, nor comes back: nothing else keeps it from acting
+              show                     lists the voting members of the cluster NAME
+              without                  removes permanently lost members, so that the others can continue without their former quorum;
+                                       a dry run unless confirmed
+              --they-are-stopped       confirms the removal. Make sure that these members are stopped and stay stopped: nothing else fences them
               --data FOLDER            where the SQLite journal is, as muster.data of the nodes; default $MUSTER_DATA, or muster-data
-            or, if the nodes keep their events in Cassandra, which is so if one of these is given or $MUSTER_STORE is cassandra:
+            options for Cassandra, which is used if one of them is given or $MUSTER_STORE is cassandra:
             """ + ServerOptions.USAGE;
 
     private static final class Options {
-        @Option(names = CONFIRM, arity = "0")
+        @Option(names = CONFIRM_FLAG, arity = "0")
         boolean isConfirmed;
 
         @Mixin
@@ -54,7 +54,7 @@ public final class ClusterCommand {
     }
 
     /** What the arguments say. */
-    private record Request(String action, String name, List<String> lost, boolean isConfirmed) {}
+    private record ParsedCommand(String action, String clusterName, List<String> lostAddresses, boolean isConfirmed) {}
 
     private ClusterCommand() {}
 
@@ -64,7 +64,7 @@ public final class ClusterCommand {
      * @param arguments see the usage
      */
     public static void main(String[] arguments) throws Exception {
-        Outcome.exitWith(() -> new Outcome(0, run(List.of(arguments), System.getenv())));
+        StoreCommandResult.runAndExit(() -> new StoreCommandResult(0, run(List.of(arguments), System.getenv())));
     }
 
     /**
@@ -76,47 +76,52 @@ public final class ClusterCommand {
      */
     static String run(List<String> arguments, Map<String, String> environment) throws InterruptedException {
         Options options = new Options(environment);
-        ParseResult read = Arguments.read(options, arguments, word -> !word.startsWith("--"), USAGE);
-        Request request = request(read.unmatched(), options.isConfirmed);
-        boolean isCassandra = read.matchedOptions().stream()
+        ParseResult parsed = CommandArguments.parse(options, arguments, word -> !word.startsWith("--"), USAGE);
+        ParsedCommand command = parseCommand(parsed.unmatched(), options.isConfirmed);
+        boolean isCassandra = parsed.matchedOptions().stream()
                 .map(OptionSpec::longestName)
-                .filter(name -> !name.equals(CONFIRM))
+                .filter(name -> !name.equals(CONFIRM_FLAG))
                 .reduce((earlier, later) -> later)
                 .map(last -> !last.equals("--data"))
                 .orElse("cassandra".equalsIgnoreCase(environment.get("MUSTER_STORE")));
-        return isCassandra ? onCassandra(request, options.servers.config()) : onSqlite(request, options.data);
+        return isCassandra ? runOnCassandra(command, options.servers.config()) : runOnSqlite(command, options.data);
     }
 
-    private static Request request(List<String> words, boolean isConfirmed) {
-        if (words.size() == 2 && words.get(0).equals("show")) {
-            return new Request("show", words.get(1), List.of(), isConfirmed);
-        } else if (words.size() == 3 && words.get(0).equals("without")) {
-            return new Request("without", words.get(1), List.of(words.get(2).split(",", -1)), isConfirmed);
+    private static ParsedCommand parseCommand(List<String> positionals, boolean isConfirmed) {
+        if (positionals.size() == 2 && positionals.get(0).equals("show")) {
+            return new ParsedCommand("show", positionals.get(1), List.of(), isConfirmed);
+        } else if (positionals.size() == 3 && positionals.get(0).equals("without")) {
+            return new ParsedCommand(
+                    "without", positionals.get(1), List.of(positionals.get(2).split(",", -1)), isConfirmed);
         }
         throw new IllegalArgumentException(USAGE);
     }
 
-    private static String onSqlite(Request request, DataOption data) throws InterruptedException {
-        Path journal = DataOption.existing(data.journal().toAbsolutePath().normalize());
-        try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(journal), request.name())) {
-            return answer(request, new LostMembers(witness, patience(ConfigFactory.load())));
+    private static String runOnSqlite(ParsedCommand command, DataOption data) throws InterruptedException {
+        Path journal =
+                DataOption.requireExists(data.journalPath().toAbsolutePath().normalize());
+        try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(journal), command.clusterName())) {
+            return execute(command, new LostMemberRemover(witness, maxLeaseDuration(ConfigFactory.load())));
         }
     }
 
-    private static String onCassandra(Request request, Config config) throws InterruptedException {
+    private static String runOnCassandra(ParsedCommand command, Config config) throws InterruptedException {
         ActorSystem system = ActorSystem.create(
                 "muster-ctl",
                 ConfigFactory.parseString("pekko.loglevel = off, pekko.actor.provider = local")
                         .withFallback(config));
         try {
-            return answer(request, new LostMembers(CassandraStore.witness(system, request.name()), patience(config)));
+            return execute(
+                    command,
+                    new LostMemberRemover(
+                            CassandraStore.witness(system, command.clusterName()), maxLeaseDuration(config)));
         } finally {
             system.terminate();
         }
     }
 
     /** The longest lease that a node may have, whichever profile it runs with. */
-    private static Duration patience(Config config) {
+    private static Duration maxLeaseDuration(Config config) {
         return Stream.of("local", "lan", "wan")
                 .map(profile -> config.getConfig("muster.downing." + profile))
                 .map(profile -> profile.getDuration("lease").plus(profile.getDuration("guard")))
@@ -124,32 +129,34 @@ public final class ClusterCommand {
                 .orElseThrow();
     }
 
-    private static String answer(Request request, LostMembers members) throws InterruptedException {
-        if (request.action().equals("show")) {
-            return told(request.name(), members.record());
+    private static String execute(ParsedCommand command, LostMemberRemover remover) throws InterruptedException {
+        if (command.action().equals("show")) {
+            return describeRecord(command.clusterName(), remover.readRecord());
         }
-        if (!request.isConfirmed()) {
-            ClusterRecord record = members.record();
-            LostMembers.at(request.lost(), record);
-            List<String> rest = addresses(record);
-            rest.removeAll(request.lost());
-            throw new IllegalStateException("nothing was done. With " + CONFIRM + ", the cluster " + request.name()
-                    + " goes on with " + (rest.isEmpty() ? "whoever forms it anew" : rest) + ", and without "
-                    + request.lost() + ": make sure first that none of these runs, nor comes back");
+        if (!command.isConfirmed()) {
+            ClusterRecord record = remover.readRecord();
+            LostMemberRemover.findVoters(command.lostAddresses(), record);
+            List<String> remaining = voterAddresses(record);
+            remaining.removeAll(command.lostAddresses());
+            throw new IllegalStateException(
+                    "nothing was changed. With " + CONFIRM_FLAG + ", the cluster " + command.clusterName()
+                            + " continues with " + (remaining.isEmpty() ? "the nodes that form it again" : remaining)
+                            + " and without " + command.lostAddresses()
+                            + ". First make sure that the removed members are stopped and stay stopped");
         }
-        return told(request.name(), members.goOnWithout(request.lost()))
-                + "\nThey go on by themselves if they run, and as soon as they are started if they do not.";
+        return describeRecord(command.clusterName(), remover.removeMembers(command.lostAddresses()))
+                + "\nRunning members continue automatically; stopped members continue once they are started.";
     }
 
-    private static String told(String name, ClusterRecord record) {
-        List<String> voters = addresses(record);
+    private static String describeRecord(String clusterName, ClusterRecord record) {
+        List<String> voters = voterAddresses(record);
         return voters.isEmpty()
-                ? "Nobody is left of the cluster " + name + "; the next nodes form it anew."
-                : "In the cluster " + name + " (" + Long.toHexString(record.clusterId()) + ") " + voters.size()
-                        + " members count: " + String.join(", ", voters) + ".";
+                ? "The cluster " + clusterName + " has no members left; the next nodes to start will form it again."
+                : "The cluster " + clusterName + " (" + Long.toHexString(record.clusterId()) + ") has " + voters.size()
+                        + " voting members: " + String.join(", ", voters) + ".";
     }
 
-    private static List<String> addresses(ClusterRecord record) {
+    private static List<String> voterAddresses(ClusterRecord record) {
         return new ArrayList<>(record.voters().stream().map(NodeId::address).toList());
     }
 }

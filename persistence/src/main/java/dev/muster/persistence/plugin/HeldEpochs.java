@@ -9,35 +9,35 @@ import java.util.WeakHashMap;
  * next write is refused, and it has to read again. Thread safe.
  */
 public final class HeldEpochs {
-    private final Map<String, Held> epochs = new WeakHashMap<>();
+    private final Map<String, EpochAndRevision> epochs = new WeakHashMap<>();
 
     /** An epoch, and the highest revision that the store has returned or acknowledged since the epoch was taken. */
-    private record Held(long epoch, long revision) {}
+    private record EpochAndRevision(long epoch, long revision) {}
 
     /** The fence of an id was taken. Of several that took it the last one counts. */
-    public synchronized void take(String persistenceId, long epoch) {
-        if (of(persistenceId) < epoch) {
+    public synchronized void recordAcquired(String persistenceId, long epoch) {
+        if (epochOf(persistenceId) < epoch) {
             // An entry keeps the string that it was made with, which may be that of an entity before.
             epochs.remove(persistenceId);
-            epochs.put(persistenceId, new Held(epoch, 0));
+            epochs.put(persistenceId, new EpochAndRevision(epoch, 0));
         }
     }
 
     /** The epoch that is held for an id; 0 if none is. */
-    public synchronized long of(String persistenceId) {
-        Held held = epochs.get(persistenceId);
+    public synchronized long epochOf(String persistenceId) {
+        EpochAndRevision held = epochs.get(persistenceId);
         return held == null ? 0 : held.epoch();
     }
 
     /** Records that the store has returned or acknowledged a revision. Does nothing if no epoch is held. */
-    public synchronized void confirm(String persistenceId, long revision) {
+    public synchronized void confirmRevision(String persistenceId, long revision) {
         epochs.computeIfPresent(
-                persistenceId, (id, held) -> new Held(held.epoch(), Math.max(held.revision(), revision)));
+                persistenceId, (id, held) -> new EpochAndRevision(held.epoch(), Math.max(held.revision(), revision)));
     }
 
     /** Returns the highest confirmed revision, or 0. A store that has a lower one has lost writes. */
     public synchronized long confirmedRevision(String persistenceId) {
-        Held held = epochs.get(persistenceId);
+        EpochAndRevision held = epochs.get(persistenceId);
         return held == null ? 0 : held.revision();
     }
 

@@ -17,39 +17,40 @@ public final class LostWritesException extends RuntimeException {
 
     /** A loss that the store itself shows, so that every node finds it until a setting accepts it. */
     public static LostWritesException ofHole(String persistenceId, long first, long last) {
-        String key = key(persistenceId, last);
+        String key = acceptanceKeyOf(persistenceId, last);
         return new LostWritesException(
                 persistenceId,
-                summary(persistenceId, "event", first, last),
+                formatSummary(persistenceId, "event", first, last),
                 key,
-                "Restore the data, or accept the loss by adding \"" + key + "\" to " + LostWrites.SETTING
+                "Restore the data, or accept the loss by adding \"" + key + "\" to " + LostWriteRegistry.SETTING
                         + " on all nodes. Then restart them.");
     }
 
     /** A loss of events that only the memory of this node shows. */
     public static LostWritesException ofEvents(String persistenceId, long first, long last) {
-        return untilRestart(persistenceId, "event", first, last);
+        return ofLossClearedByRestart(persistenceId, "event", first, last);
     }
 
     /** A loss of revisions of a durable state, which only the memory of this node shows. */
     public static LostWritesException ofRevisions(String persistenceId, long first, long last) {
-        return untilRestart(persistenceId, "revision", first, last);
+        return ofLossClearedByRestart(persistenceId, "revision", first, last);
     }
 
-    private static LostWritesException untilRestart(String persistenceId, String noun, long first, long last) {
+    private static LostWritesException ofLossClearedByRestart(
+            String persistenceId, String noun, long first, long last) {
         return new LostWritesException(
                 persistenceId,
-                summary(persistenceId, noun, first, last),
-                key(persistenceId, last),
+                formatSummary(persistenceId, noun, first, last),
+                acceptanceKeyOf(persistenceId, last),
                 "Restore the data and restart this node. Restarting it without a restore accepts the loss.");
     }
 
-    private static String summary(String persistenceId, String noun, long first, long last) {
+    private static String formatSummary(String persistenceId, String noun, long first, long last) {
         String numbers = first == last ? noun + " " + first : noun + "s " + first + " to " + last;
         return "The store has lost the acknowledged " + numbers + " of [" + persistenceId + "]";
     }
 
-    private static String key(String persistenceId, long last) {
+    private static String acceptanceKeyOf(String persistenceId, long last) {
         return persistenceId + "@" + last;
     }
 
@@ -62,7 +63,7 @@ public final class LostWritesException extends RuntimeException {
         return summary;
     }
 
-    /** The entry of {@link LostWrites#SETTING} that accepts this loss. */
+    /** The entry of {@link LostWriteRegistry#SETTING} that accepts this loss. */
     String key() {
         return key;
     }

@@ -15,8 +15,8 @@ public final class OutdatedSnapshotException extends NoSuchElementException {
      * @param deletedTo the last one that is deleted
      */
     public OutdatedSnapshotException(String persistenceId, long fromSequenceNr, long deletedTo) {
-        super("The recovery of [" + persistenceId + "] asked for events from number " + fromSequenceNr
-                + " on, but those up to number " + deletedTo
-                + " are deleted, as a newer snapshot has them; recover it again, from its newest snapshot.");
+        super("The recovery of [" + persistenceId + "] requested events from sequence number " + fromSequenceNr
+                + ", but those up to " + deletedTo
+                + " were deleted because a newer snapshot covers them. Recover it again from its newest snapshot.");
     }
 }

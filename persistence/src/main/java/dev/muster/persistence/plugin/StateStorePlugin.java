@@ -18,74 +18,74 @@ import scala.concurrent.Future;
  * What the durable state plugins share: how Pekko calls them from Java and from Scala, how states are encoded, and what is counted. Reading a
  * state takes the fence of its persistence id, as recovery from the journal does: whoever wrote it before is refused from then on, so
  * only the entity itself may read through here, and it writes with the very string by which it read ({@link HeldEpochs}), as Pekko's own
- * behaviours do. Tags are dropped: there are no queries by tag.
+ * behaviors do. Tags are dropped: there are no queries by tag.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
     private final Serialization serialization;
     private final JournalMetrics metrics;
-    private final LostWrites lostWrites;
+    private final LostWriteRegistry lostWrites;
 
     /** For the states of one actor system. */
     protected StateStorePlugin(ExtendedActorSystem system) {
         this.serialization = SerializationExtension.get(system);
         this.metrics = JournalMetrics.of(system);
-        this.lostWrites = LostWrites.of(system);
+        this.lostWrites = LostWriteRegistry.of(system);
     }
 
-    /** Takes the fence of an id and gives its state, made by {@link #result}. */
-    protected abstract CompletableFuture<GetObjectResult<Object>> read(String persistenceId);
+    /** Takes the fence of an id and gives its state, made by {@link #toGetObjectResult}. */
+    protected abstract CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId);
 
     /** Stores a state, or that there is none any more, if this store holds the fence and the revision is the next one. */
-    protected abstract CompletableFuture<?> write(String persistenceId, long revision, Encoded state);
+    protected abstract CompletableFuture<?> write(String persistenceId, long revision, SerializedValue state);
 
     /** Stores that there is no state any more, whatever revision is stored. */
     protected abstract CompletableFuture<?> delete(String persistenceId);
 
     /** A state as Pekko wants it. */
-    protected final GetObjectResult<Object> result(Encoded state, long revision) {
-        return new GetObjectResult<>(Optional.ofNullable(state.decoded(serialization)), revision);
+    protected final GetObjectResult<Object> toGetObjectResult(SerializedValue state, long revision) {
+        return new GetObjectResult<>(Optional.ofNullable(state.deserialize(serialization)), revision);
     }
 
     @Override
     public final DurableStateUpdateStore<Object> javadslDurableStateStore() {
-        return new ForJava();
+        return new JavaStateStore();
     }
 
     @Override
     public final org.apache.pekko.persistence.state.scaladsl.DurableStateUpdateStore<Object>
             scaladslDurableStateStore() {
-        return new ForScala();
+        return new ScalaStateStore();
     }
 
     private CompletableFuture<GetObjectResult<Object>> recover(String persistenceId) {
-        return lostWrites.recoverIfIntact(persistenceId, () -> read(persistenceId));
+        return lostWrites.recoverIfIntact(persistenceId, () -> acquireFenceAndRead(persistenceId));
     }
 
-    private CompletableFuture<Done> replace(String persistenceId, long revision, Object state) {
-        Encoded encoded;
+    private CompletableFuture<Done> upsert(String persistenceId, long revision, Object state) {
+        SerializedValue serialized;
         try {
-            encoded = Encoded.of(serialization, state);
+            serialized = SerializedValue.serialize(serialization, state);
         } catch (Exception unserializable) { // whatever a user's serializer throws rejects this write alone
             metrics.countRejected();
             return CompletableFuture.failedFuture(unserializable);
         }
-        return counted(write(persistenceId, revision, encoded));
+        return recordMetrics(write(persistenceId, revision, serialized));
     }
 
-    private CompletableFuture<Done> counted(CompletableFuture<?> write) {
-        return lostWrites.reportFailureOf(write).handle((stored, failure) -> {
+    private CompletableFuture<Done> recordMetrics(CompletableFuture<?> write) {
+        return lostWrites.reportLossOnFailure(write).handle((stored, failure) -> {
             if (failure == null) {
                 metrics.countWrittenState();
                 return Done.getInstance();
             }
-            Throwable cause = Stages.cause(failure);
+            Throwable cause = PluginFutures.unwrap(failure);
             metrics.countFailure(cause);
             throw new CompletionException(cause);
         });
     }
 
     /** The store as Java sees it. */
-    private final class ForJava implements DurableStateUpdateStore<Object> {
+    private final class JavaStateStore implements DurableStateUpdateStore<Object> {
         @Override
         public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
             return recover(persistenceId);
@@ -93,44 +93,44 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
 
         @Override
         public CompletionStage<Done> upsertObject(String persistenceId, long revision, Object value, String tag) {
-            return replace(persistenceId, revision, value);
+            return upsert(persistenceId, revision, value);
         }
 
         @Override
         @Deprecated
         public CompletionStage<Done> deleteObject(String persistenceId) {
-            return counted(delete(persistenceId));
+            return recordMetrics(delete(persistenceId));
         }
 
         @Override
         public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
-            return counted(write(persistenceId, revision, Encoded.ABSENT));
+            return recordMetrics(write(persistenceId, revision, SerializedValue.ABSENT));
         }
     }
 
     /** The store as Scala sees it. */
-    private final class ForScala
+    private final class ScalaStateStore
             implements org.apache.pekko.persistence.state.scaladsl.DurableStateUpdateStore<Object> {
         @Override
         public Future<org.apache.pekko.persistence.state.scaladsl.GetObjectResult<Object>> getObject(
                 String persistenceId) {
-            return Stages.forPekko(recover(persistenceId).thenApply(GetObjectResult::toScala));
+            return PluginFutures.toScala(recover(persistenceId).thenApply(GetObjectResult::toScala));
         }
 
         @Override
         public Future<Done> upsertObject(String persistenceId, long revision, Object value, String tag) {
-            return Stages.forPekko(replace(persistenceId, revision, value));
+            return PluginFutures.toScala(upsert(persistenceId, revision, value));
         }
 
         @Override
         @Deprecated
         public Future<Done> deleteObject(String persistenceId) {
-            return Stages.forPekko(counted(delete(persistenceId)));
+            return PluginFutures.toScala(recordMetrics(delete(persistenceId)));
         }
 
         @Override
         public Future<Done> deleteObject(String persistenceId, long revision) {
-            return Stages.forPekko(counted(write(persistenceId, revision, Encoded.ABSENT)));
+            return PluginFutures.toScala(recordMetrics(write(persistenceId, revision, SerializedValue.ABSENT)));
         }
     }
 }

@@ -8,16 +8,16 @@ import picocli.CommandLine.Option;
 /** The option by which a command finds the journal. Not thread safe. */
 public final class DataOption {
     @Option(names = "--data")
-    private String folder;
+    private String directory;
 
     /** Until it is given, the folder is that of a node in this environment. */
     public DataOption(Map<String, String> environment) {
-        this.folder = environment.getOrDefault("MUSTER_DATA", "muster-data");
+        this.directory = environment.getOrDefault("MUSTER_DATA", "muster-data");
     }
 
     /** Where the journal would be. */
-    public Path journal() {
-        return Path.of(folder, JournalFiles.NAME);
+    public Path journalPath() {
+        return Path.of(directory, JournalFiles.NAME);
     }
 
     /**
@@ -25,10 +25,10 @@ public final class DataOption {
      *
      * @throws IllegalArgumentException if nothing is there
      */
-    public static Path existing(Path journal) {
+    public static Path requireExists(Path journal) {
         if (Files.notExists(journal)) {
             throw new IllegalArgumentException(
-                    "there is no journal [" + journal + "]; --data FOLDER says where the nodes have theirs");
+                    "there is no journal [" + journal + "]; use --data FOLDER to name the nodes' data directory");
         }
         return journal;
     }

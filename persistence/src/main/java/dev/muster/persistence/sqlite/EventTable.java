@@ -2,11 +2,11 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.Bookkeeping;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.EncodedEvent;
+import dev.muster.persistence.plugin.BookkeepingEntries;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.apache.pekko.serialization.Serialization;
 /** The statements of the journal: events, and the fence that guards them. */
 final class EventTable {
     /** The events of an entity, from its last one back to the first whose number is not above {@code ?2}, or to where events were deleted. */
-    private static final String CHAIN = """
+    private static final String WITH_CHAIN = """
             WITH RECURSIVE chain (ordinal, previous, sequence_nr, is_kept) AS (
                 SELECT ordinal, previous, sequence_nr, payload IS NOT NULL FROM event
                 WHERE ordinal = (SELECT last_ordinal FROM entity WHERE persistence_id = ?1)
@@ -30,7 +30,7 @@ final class EventTable {
             """;
 
     /** An event and those of its entity before it, at most {@code ?2} in all, that are above the ordinal {@code ?3}. */
-    private static final String OLDER = """
+    private static final String WITH_OLDER = """
             WITH RECURSIVE older (ordinal, previous) AS (
                 SELECT ordinal, previous FROM event WHERE ordinal = ?1
                 UNION ALL
@@ -40,19 +40,19 @@ final class EventTable {
             """;
 
     /** How many events one transaction deletes, as all other writers wait for it. */
-    private static final int PORTION = 1000;
+    private static final int DELETE_BATCH_SIZE = 1000;
 
     /** The fence as taken, and the highest sequence number ever stored, both read in one statement. */
-    record Fence(long epoch, long highestSequenceNr) {
-        static final Fence NONE = new Fence(0, 0);
+    record EventFence(long epoch, long highestSequenceNr) {
+        static final EventFence NONE = new EventFence(0, 0);
 
-        Fence max(Fence other) {
-            return new Fence(Math.max(epoch, other.epoch), Math.max(highestSequenceNr, other.highestSequenceNr));
+        EventFence max(EventFence other) {
+            return new EventFence(Math.max(epoch, other.epoch), Math.max(highestSequenceNr, other.highestSequenceNr));
         }
     }
 
     /** Which events to replay, and how many of them at most. */
-    record Range(String persistenceId, long fromSequenceNr, long toSequenceNr, long most) {}
+    record ReplayRange(String persistenceId, long fromSequenceNr, long toSequenceNr, long maxEvents) {}
 
     /**
      * The ordinals at which a deletion leaves {@link Tombstones}.
@@ -60,35 +60,35 @@ final class EventTable {
      * @param lastEntry the last entry to delete; 0 if there is none
      * @param lastEvent the last event among the deleted entries, counting earlier deletions; 0 if there is none
      */
-    record Deletion(long lastEntry, long lastEvent) {}
+    record DeletionPlan(long lastEntry, long lastEvent) {}
 
     /** An entity's key, and where its last event stands. */
-    private record Tail(long entity, long ordinal, long sequenceNr) {}
+    private record ChainTail(long entity, long ordinal, long sequenceNr) {}
 
     private EventTable() {}
 
     /** Stores a higher epoch than any before; writers that hold a lower one are refused from here on. */
-    static Fence takeFence(Statements statements, String persistenceId) throws SQLException {
-        try (ResultSet taken = statements.query("""
+    static EventFence acquireFence(JournalConnection db, String persistenceId) throws SQLException {
+        try (ResultSet row = db.query("""
                 INSERT INTO entity (persistence_id, slice, epoch) VALUES (?, ?, 1)
                 ON CONFLICT (persistence_id) DO UPDATE SET epoch = epoch + 1
                 RETURNING epoch, last_sequence_nr""", persistenceId, Slices.of(persistenceId))) {
-            taken.next();
-            return new Fence(taken.getLong(1), taken.getLong(2));
+            row.next();
+            return new EventFence(row.getLong(1), row.getLong(2));
         }
     }
 
     /** Stores events of one entity, in order, for a writer that holds its fence. */
-    static void insert(Statements statements, String persistenceId, Fence held, List<EncodedEvent> events)
+    static void insert(JournalConnection db, String persistenceId, EventFence heldFence, List<SerializedEvent> events)
             throws SQLException {
-        Tail tail = guarded(statements, persistenceId, held);
-        for (EncodedEvent event : events) {
-            requireNext(tail, event.event());
-            long ordinal = statements.nextOrdinal();
-            insert(statements, ordinal, tail, event);
-            tail = new Tail(tail.entity(), ordinal, event.sequenceNr());
+        ChainTail tail = checkFenceAndReadTail(db, persistenceId, heldFence);
+        for (SerializedEvent event : events) {
+            requireHigherSequenceNr(tail, event.event());
+            long ordinal = db.nextOrdinal();
+            insertRow(db, ordinal, tail, event);
+            tail = new ChainTail(tail.entity(), ordinal, event.sequenceNr());
         }
-        statements.update(
+        db.update(
                 "UPDATE entity SET last_ordinal = ?, last_sequence_nr = ? WHERE entity = ?",
                 tail.ordinal(),
                 tail.sequenceNr(),
@@ -96,28 +96,29 @@ final class EventTable {
     }
 
     /** Where the last event up to a sequence number stands; 0 if there is none any more. */
-    static long ordinalOf(Statements statements, String persistenceId, long toSequenceNr) throws SQLException {
-        return statements.number(
-                CHAIN + "SELECT ordinal FROM chain WHERE sequence_nr <= ?2", persistenceId, toSequenceNr);
+    static long findOrdinal(JournalConnection db, String persistenceId, long toSequenceNr) throws SQLException {
+        return db.queryLong(
+                WITH_CHAIN + "SELECT ordinal FROM chain WHERE sequence_nr <= ?2", persistenceId, toSequenceNr);
     }
 
     /**
      * Has an entity count on from a number, as if its last event had it, which is to be deleted with the same transaction: whoever has
      * read that learns nothing of it. An entity without events stays as it is.
      */
-    static void countOnFrom(Statements statements, String persistenceId, Fence held, long sequenceNr)
+    static void advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
             throws SQLException {
-        Tail tail = guarded(statements, persistenceId, held);
+        ChainTail tail = checkFenceAndReadTail(db, persistenceId, heldFence);
         if (tail.ordinal() > 0 && tail.sequenceNr() < sequenceNr) {
-            statements.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, tail.ordinal());
-            statements.update("UPDATE entity SET last_sequence_nr = ? WHERE entity = ?", sequenceNr, tail.entity());
+            db.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, tail.ordinal());
+            db.update("UPDATE entity SET last_sequence_nr = ? WHERE entity = ?", sequenceNr, tail.entity());
         }
     }
 
     /** Locates the deletion of an entity's entries up to a sequence number. */
-    static Deletion planDeletion(Statements statements, String persistenceId, long toSequenceNr) throws SQLException {
-        long lastEntry = ordinalOf(statements, persistenceId, toSequenceNr);
-        long lastEvent = statements.number(
+    static DeletionPlan planDeletion(JournalConnection db, String persistenceId, long toSequenceNr)
+            throws SQLException {
+        long lastEntry = findOrdinal(db, persistenceId, toSequenceNr);
+        long lastEvent = db.queryLong(
                 """
                 WITH RECURSIVE back (ordinal, previous, is_event) AS (
                     SELECT 0, ?1, 0
@@ -125,8 +126,8 @@ final class EventTable {
                     SELECT event.ordinal, event.previous, CASE WHEN payload IS NULL THEN adapter_manifest <> ?2
                         ELSE serializer_id <> ?3 OR serializer_manifest = ?4 END
                     FROM back CROSS JOIN event ON event.ordinal = back.previous WHERE NOT back.is_event)
-                SELECT ordinal FROM back WHERE is_event""", lastEntry, Tombstones.SILENT, Bookkeeping.SERIALIZER_ID, Bookkeeping.EVENT_MANIFEST);
-        return new Deletion(lastEntry, lastEvent);
+                SELECT ordinal FROM back WHERE is_event""", lastEntry, Tombstones.SILENT, BookkeepingEntries.SERIALIZER_ID, BookkeepingEntries.EVENT_MANIFEST);
+        return new DeletionPlan(lastEntry, lastEvent);
     }
 
     /**
@@ -135,32 +136,35 @@ final class EventTable {
      *
      * @return whether the deletion is complete
      */
-    static boolean delete(Statements statements, String persistenceId, long heldEpoch, Deletion deletion)
+    static boolean deleteNextBatch(JournalConnection db, String persistenceId, long heldEpoch, DeletionPlan plan)
             throws SQLException {
-        guarded(statements, persistenceId, new Fence(heldEpoch, 0));
-        if (deletion.lastEntry() != deletion.lastEvent()) {
-            statements.update(
-                    "UPDATE event SET adapter_manifest = ? WHERE ordinal = ?", Tombstones.SILENT, deletion.lastEntry());
-            boolean isTailRemoved = removePortion(statements, deletion.lastEntry(), deletion.lastEvent());
-            return removePortion(statements, deletion.lastEvent(), 0) && isTailRemoved;
+        checkFenceAndReadTail(db, persistenceId, new EventFence(heldEpoch, 0));
+        if (plan.lastEntry() != plan.lastEvent()) {
+            db.update("UPDATE event SET adapter_manifest = ? WHERE ordinal = ?", Tombstones.SILENT, plan.lastEntry());
+            boolean isTailRemoved = tombstoneAndRemoveBatch(db, plan.lastEntry(), plan.lastEvent());
+            return tombstoneAndRemoveBatch(db, plan.lastEvent(), 0) && isTailRemoved;
         }
-        return removePortion(statements, deletion.lastEvent(), 0);
+        return tombstoneAndRemoveBatch(db, plan.lastEvent(), 0);
     }
 
-    /** Turns a row into a tombstone and removes rows between it and {@code floor}. Returns whether none are left. */
-    private static boolean removePortion(Statements statements, long ordinal, long floor) throws SQLException {
-        long rest = statements.number(
-                OLDER + "SELECT previous FROM older ORDER BY ordinal LIMIT 1", ordinal, PORTION, floor);
-        statements.update(
-                OLDER + "DELETE FROM event WHERE ordinal IN (SELECT ordinal FROM older WHERE ordinal < ?1)",
+    /** Turns a row into a tombstone and removes rows between it and {@code floorOrdinal}. Returns whether none are left. */
+    private static boolean tombstoneAndRemoveBatch(JournalConnection db, long ordinal, long floorOrdinal)
+            throws SQLException {
+        long remainingOrdinal = db.queryLong(
+                WITH_OLDER + "SELECT previous FROM older ORDER BY ordinal LIMIT 1",
                 ordinal,
-                PORTION,
-                floor);
-        statements.update("""
+                DELETE_BATCH_SIZE,
+                floorOrdinal);
+        db.update(
+                WITH_OLDER + "DELETE FROM event WHERE ordinal IN (SELECT ordinal FROM older WHERE ordinal < ?1)",
+                ordinal,
+                DELETE_BATCH_SIZE,
+                floorOrdinal);
+        db.update("""
                 UPDATE event SET previous = ?2, payload = NULL, serializer_id = NULL, serializer_manifest = NULL,
                     metadata_serializer_id = NULL, metadata_manifest = NULL, metadata = NULL
-                WHERE ordinal = ?1""", ordinal, rest);
-        return rest <= floor;
+                WHERE ordinal = ?1""", ordinal, remainingOrdinal);
+        return remainingOrdinal <= floorOrdinal;
     }
 
     /**
@@ -168,38 +172,44 @@ final class EventTable {
      *
      * @throws OutdatedSnapshotException if some of them are deleted because a snapshot has them
      */
-    static void replay(Statements statements, Serialization serialization, Range range, Consumer<PersistentRepr> into)
+    static void replay(
+            JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
             throws SQLException {
-        requireNewestSnapshot(statements, range);
-        feed(statements, serialization, range, into);
+        requireNewestSnapshot(db, range);
+        replayRemaining(db, serialization, range, consumer);
     }
 
     /** The same for those that are there, whatever is deleted. */
-    static void feed(Statements statements, Serialization serialization, Range range, Consumer<PersistentRepr> into)
+    static void replayRemaining(
+            JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
             throws SQLException {
-        try (ResultSet rows = statements.query(
+        try (ResultSet rows = db.query(
                 // The limit keeps SQLite from leaving out the order of the inner query, which the outer one follows row
                 // by row.
-                CHAIN + """
+                WITH_CHAIN + """
                 SELECT event.sequence_nr, writer_uuid, adapter_manifest, timestamp, serializer_id, serializer_manifest, payload,
                     metadata_serializer_id, metadata_manifest, metadata
                 FROM (SELECT ordinal FROM chain WHERE is_kept AND sequence_nr BETWEEN ?2 AND ?3 ORDER BY ordinal LIMIT ?4)
-                    CROSS JOIN event USING (ordinal)""", range.persistenceId(), range.fromSequenceNr(), range.toSequenceNr(), range.most())) {
+                    CROSS JOIN event USING (ordinal)""",
+                range.persistenceId(),
+                range.fromSequenceNr(),
+                range.toSequenceNr(),
+                range.maxEvents())) {
             while (rows.next()) {
-                into.accept(event(serialization, range.persistenceId(), rows));
+                consumer.accept(toPersistentRepr(serialization, range.persistenceId(), rows));
             }
         }
     }
 
     /** Hardly any replay finds a snapshot that is newer than its own, so only then it looks for deleted events. */
-    private static void requireNewestSnapshot(Statements statements, Range range) throws SQLException {
-        long snapshot = statements.number(
+    private static void requireNewestSnapshot(JournalConnection db, ReplayRange range) throws SQLException {
+        long snapshot = db.queryLong(
                 "SELECT max(sequence_nr) FROM snapshot WHERE persistence_id = ? AND sequence_nr >= ?",
                 range.persistenceId(),
                 range.fromSequenceNr());
         if (snapshot > 0) {
-            long deletedTo = statements.number(
-                    CHAIN + "SELECT sequence_nr FROM chain WHERE NOT is_kept AND sequence_nr BETWEEN ?2 AND ?3",
+            long deletedTo = db.queryLong(
+                    WITH_CHAIN + "SELECT sequence_nr FROM chain WHERE NOT is_kept AND sequence_nr BETWEEN ?2 AND ?3",
                     range.persistenceId(),
                     range.fromSequenceNr(),
                     snapshot);
@@ -213,40 +223,42 @@ final class EventTable {
      * Returns where an entity's events end. Fails if they end before a sequence number that the file has confirmed to the writer, or if
      * the writer's epoch is not the stored one: another journal has taken a higher one, or the file was replaced by an older copy.
      */
-    private static Tail guarded(Statements statements, String persistenceId, Fence held) throws SQLException {
-        try (ResultSet stored = statements.query(
+    private static ChainTail checkFenceAndReadTail(JournalConnection db, String persistenceId, EventFence heldFence)
+            throws SQLException {
+        try (ResultSet stored = db.query(
                 "SELECT epoch, entity, last_ordinal, last_sequence_nr FROM entity WHERE persistence_id = ?",
                 persistenceId)) {
-            boolean isThere = stored.next();
-            long storedEpoch = isThere ? stored.getLong(1) : 0;
-            long storedTo = isThere ? stored.getLong(4) : 0;
-            if (storedTo < held.highestSequenceNr()) {
-                throw LostWritesException.ofEvents(persistenceId, storedTo + 1, held.highestSequenceNr());
+            boolean exists = stored.next();
+            long storedEpoch = exists ? stored.getLong(1) : 0;
+            long storedTo = exists ? stored.getLong(4) : 0;
+            if (storedTo < heldFence.highestSequenceNr()) {
+                throw LostWritesException.ofEvents(persistenceId, storedTo + 1, heldFence.highestSequenceNr());
             }
-            if (storedEpoch != held.epoch()) {
-                throw new FencedException(persistenceId, held.epoch(), storedEpoch);
+            if (storedEpoch != heldFence.epoch()) {
+                throw new FencedException(persistenceId, heldFence.epoch(), storedEpoch);
             }
-            if (isThere) {
-                return new Tail(stored.getLong(2), stored.getLong(3), stored.getLong(4));
+            if (exists) {
+                return new ChainTail(stored.getLong(2), stored.getLong(3), stored.getLong(4));
             }
         }
-        long entity = statements.number(
+        long entity = db.queryLong(
                 "INSERT INTO entity (persistence_id, slice, epoch) VALUES (?, ?, 0) RETURNING entity",
                 persistenceId,
                 Slices.of(persistenceId));
-        return new Tail(entity, 0, 0);
+        return new ChainTail(entity, 0, 0);
     }
 
-    private static void requireNext(Tail tail, PersistentRepr event) {
+    private static void requireHigherSequenceNr(ChainTail tail, PersistentRepr event) {
         if (event.sequenceNr() <= tail.sequenceNr()) {
-            throw new IllegalStateException("event " + event.sequenceNr() + " of [" + event.persistenceId()
-                    + "] must come after event " + tail.sequenceNr() + ", which is stored already");
+            throw new IllegalStateException("Event " + event.sequenceNr() + " of [" + event.persistenceId()
+                    + "] must come after event " + tail.sequenceNr() + ", which is already stored");
         }
     }
 
-    private static void insert(Statements statements, long ordinal, Tail tail, EncodedEvent row) throws SQLException {
+    private static void insertRow(JournalConnection db, long ordinal, ChainTail tail, SerializedEvent row)
+            throws SQLException {
         PersistentRepr event = row.event();
-        statements.update(
+        db.update(
                 "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                 ordinal,
                 tail.ordinal(),
@@ -263,10 +275,10 @@ final class EventTable {
                 row.metadata().bytes());
     }
 
-    private static PersistentRepr event(Serialization serialization, String persistenceId, ResultSet row)
+    private static PersistentRepr toPersistentRepr(Serialization serialization, String persistenceId, ResultSet row)
             throws SQLException {
-        Object payload = Objects.requireNonNull(Encoded.read(serialization, row, 5), "payload");
-        Object metadata = Encoded.read(serialization, row, 8);
+        Object payload = Objects.requireNonNull(SerializedValue.readAndDeserialize(serialization, row, 5), "payload");
+        Object metadata = SerializedValue.readAndDeserialize(serialization, row, 8);
         PersistentRepr event = PersistentRepr.apply(
                         payload,
                         row.getLong(1),

@@ -10,12 +10,12 @@ public final class JournalFiles {
     private JournalFiles() {}
 
     /** The write-ahead log of a database. */
-    public static Path logOf(Path file) {
+    public static Path walPathOf(Path file) {
         return Path.of(file + "-wal");
     }
 
     /** What a journal takes with its log; 0 for what is not there. */
-    public static long bytes(Path file) {
-        return file.toFile().length() + logOf(file).toFile().length();
+    public static long totalBytes(Path file) {
+        return file.toFile().length() + walPathOf(file).toFile().length();
     }
 }

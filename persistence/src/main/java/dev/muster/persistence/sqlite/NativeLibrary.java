@@ -12,8 +12,8 @@ import org.sqlite.SQLiteJDBCLoader;
  * loaded; then the folder of the journal has to do.
  */
 final class NativeLibrary {
-    private static final String FOLDER_KEY = "org.sqlite.tmpdir";
-    private static final String LIBRARY_KEY = "org.sqlite.lib.path";
+    private static final String TMPDIR_PROPERTY = "org.sqlite.tmpdir";
+    private static final String LIBRARY_PATH_PROPERTY = "org.sqlite.lib.path";
 
     private static boolean isLoaded;
 
@@ -22,57 +22,58 @@ final class NativeLibrary {
     /**
      * Loads it, unless it is.
      *
-     * @param journals the folder of the journal
+     * @param journalDirectory the folder of the journal
      * @throws SQLException if that cannot be done: one sentence that says why and what to do
      */
     @SuppressWarnings("CatchingUnchecked") // the driver declares nothing more exact
-    static synchronized void load(Path journals) throws SQLException {
+    static synchronized void load(Path journalDirectory) throws SQLException {
         if (isLoaded) {
             return;
         }
-        boolean isRedirected = redirectIfNeeded(journals);
+        boolean isRedirected = redirectIfNeeded(journalDirectory);
         try {
             SQLiteJDBCLoader.initialize();
             isLoaded = true;
         } catch (Exception unusable) {
-            throw new SQLException("SQLite's driver cannot load its library: " + unusable.getMessage(), unusable);
+            throw new SQLException("Failed to load SQLite's native library: " + unusable.getMessage(), unusable);
         } finally {
             if (isRedirected) {
-                System.clearProperty(FOLDER_KEY);
+                System.clearProperty(TMPDIR_PROPERTY);
             }
         }
     }
 
     /** The driver takes its folder only from a JVM-wide property, so that is set only as a last resort, and only while loading. */
-    private static boolean redirectIfNeeded(Path journals) throws SQLException {
-        if (System.getProperty(LIBRARY_KEY) != null) {
+    private static boolean redirectIfNeeded(Path journalDirectory) throws SQLException {
+        if (System.getProperty(LIBRARY_PATH_PROPERTY) != null) {
             return false;
         }
-        String named = System.getProperty(FOLDER_KEY);
-        Path preferred = Path.of(named == null ? System.getProperty("java.io.tmpdir") : named);
-        Path usable = firstUsable(named == null ? List.of(preferred, journals) : List.of(preferred));
+        String configured = System.getProperty(TMPDIR_PROPERTY);
+        Path preferred = Path.of(configured == null ? System.getProperty("java.io.tmpdir") : configured);
+        Path usable =
+                firstUsableDirectory(configured == null ? List.of(preferred, journalDirectory) : List.of(preferred));
         if (usable.equals(preferred)) {
             return false;
         }
-        System.setProperty(FOLDER_KEY, usable.toString());
+        System.setProperty(TMPDIR_PROPERTY, usable.toString());
         return true;
     }
 
-    static Path firstUsable(List<Path> candidates) throws SQLException {
+    static Path firstUsableDirectory(List<Path> candidates) throws SQLException {
         for (Path candidate : candidates) {
-            if (takesLibraries(candidate)) {
+            if (allowsExecutables(candidate)) {
                 return candidate;
             }
         }
-        throw new SQLException("SQLite needs a folder that this process may write to and load a library from; none of "
-                + candidates + " is one, as it is missing, read-only or mounted with noexec: name another one with -D"
-                + FOLDER_KEY + "=FOLDER");
+        throw new SQLException("SQLite needs a writable directory from which it can load a native library, but each of "
+                + candidates + " is missing, read-only or mounted with noexec. Name another one with -D"
+                + TMPDIR_PROPERTY + "=DIRECTORY");
     }
 
     /** On a file system that is mounted with noexec, no file is executable, whatever its permissions are. */
-    private static boolean takesLibraries(Path folder) {
+    private static boolean allowsExecutables(Path directory) {
         try {
-            Path probe = Files.createTempFile(folder, "muster-", ".probe");
+            Path probe = Files.createTempFile(directory, "muster-", ".probe");
             try {
                 return probe.toFile().setExecutable(true) && Files.isExecutable(probe);
             } finally {

@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * one, and no process deletes the log. Thread safe.
  */
 final class PinnedFile implements AutoCloseable {
-    private static final List<String> ENDINGS = List.of("", "-wal", "-shm");
+    private static final List<String> SUFFIXES = List.of("", "-wal", "-shm");
 
     private final SqliteSettings settings;
     /** Empty until the first connection. */
-    private volatile List<Part> parts = List.of();
+    private volatile List<TrackedFile> trackedFiles = List.of();
 
-    private @Nullable Statements pin;
+    private @Nullable JournalConnection pinningConnection;
 
     /** A file, and what the system knows it by, whatever its name is. */
-    private record Part(Path path, Object key) {}
+    private record TrackedFile(Path path, Object key) {}
 
     PinnedFile(SqliteSettings settings) {
         this.settings = settings;
@@ -38,15 +38,15 @@ final class PinnedFile implements AutoCloseable {
      *
      * @throws SQLException if that fails or the file is not in its place: one sentence that says why and what to do
      */
-    synchronized Statements open() throws SQLException {
-        if (pin == null) {
-            pin = Statements.open(settings);
+    synchronized JournalConnection open() throws SQLException {
+        if (pinningConnection == null) {
+            pinningConnection = JournalConnection.open(settings);
         }
-        if (parts.isEmpty()) {
-            parts = present();
+        if (trackedFiles.isEmpty()) {
+            trackedFiles = findExistingFiles();
         }
         requireInPlace();
-        Statements opened = Statements.reopen(settings);
+        JournalConnection opened = JournalConnection.openExisting(settings);
         try {
             requireInPlace();
             return opened;
@@ -62,10 +62,10 @@ final class PinnedFile implements AutoCloseable {
      * @throws SQLException if that is not the file: one sentence that says so and what to do
      */
     void requireInPlace() throws SQLException {
-        for (Part part : parts) {
-            Object present = keyOf(part.path());
-            if (!part.key().equals(present)) {
-                throw new SQLException(sentence(part.path(), present == null));
+        for (TrackedFile tracked : trackedFiles) {
+            Object currentKey = fileKeyOf(tracked.path());
+            if (!tracked.key().equals(currentKey)) {
+                throw new SQLException(describeDisplacement(tracked.path(), currentKey == null));
             }
         }
     }
@@ -76,53 +76,53 @@ final class PinnedFile implements AutoCloseable {
             requireInPlace();
             return Optional.empty();
         } catch (SQLException displaced) {
-            return Optional.of(new StoreFault(SqliteFailure.kind(displaced), String.valueOf(displaced.getMessage())));
+            return Optional.of(
+                    new StoreFault(SqliteErrors.faultKindOf(displaced), String.valueOf(displaced.getMessage())));
         }
     }
 
     @Override
     public synchronized void close() {
-        Statements open = pin;
-        pin = null;
-        parts = List.of();
+        JournalConnection open = pinningConnection;
+        pinningConnection = null;
+        trackedFiles = List.of();
         if (open != null) {
-            open.abandon();
+            open.closeQuietly();
         }
     }
 
-    private List<Part> present() throws SQLException {
-        List<Part> present = new ArrayList<>();
-        for (String ending : ENDINGS) {
-            Path path = Path.of(settings.file() + ending);
-            Object key = keyOf(path);
+    private List<TrackedFile> findExistingFiles() throws SQLException {
+        List<TrackedFile> existing = new ArrayList<>();
+        for (String suffix : SUFFIXES) {
+            Path path = Path.of(settings.file() + suffix);
+            Object key = fileKeyOf(path);
             if (key != null) {
-                present.add(new Part(path, key));
+                existing.add(new TrackedFile(path, key));
             }
         }
-        return List.copyOf(present);
+        return List.copyOf(existing);
     }
 
-    private String sentence(Path part, boolean isGone) {
+    private String describeDisplacement(Path path, boolean isMissing) {
         String file = "The journal file [" + settings.file() + "] ";
-        String whole = part.equals(settings.file()) ? "" : "has lost its part [" + part + "], which ";
+        String companion = path.equals(settings.file()) ? "" : "has lost its companion file [" + path + "], which ";
         return file
-                + whole
-                + (isGone
-                        ? "was moved or deleted while this node serves it; put it back, or stop the node."
-                        : "was replaced by another while this node serves it; put the former one back, or stop all nodes,"
-                                + " take its -wal and -shm files away, and start them on the one that is there now.");
+                + companion
+                + (isMissing
+                        ? "was moved or deleted while this node is using it; put it back, or stop the node."
+                        : "was replaced while this node is using it; put the original back, or stop "
+                                + "all nodes, remove its -wal and -shm files, and start them on the new file.");
     }
 
     /** Nothing if there is no file; where the system has no such keys, one file is as good as another. */
-    private static @Nullable Object keyOf(Path path) throws SQLException {
+    private static @Nullable Object fileKeyOf(Path path) throws SQLException {
         try {
             Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
             return key == null ? "" : key;
         } catch (NoSuchFileException absent) {
             return null;
         } catch (IOException failed) {
-            throw new SQLException(
-                    "The journal file [" + path + "] cannot be looked at; check its permissions.", failed);
+            throw new SQLException("The journal file [" + path + "] is not accessible; check its permissions.", failed);
         }
     }
 }

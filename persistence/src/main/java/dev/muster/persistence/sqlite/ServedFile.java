@@ -12,10 +12,10 @@ import java.util.concurrent.CompletionStage;
  */
 public final class ServedFile implements AutoCloseable {
     /** Up to where entities are counted, so that nobody waits for it. */
-    private static final int MOST_COUNTED = 100_000;
+    private static final int MAX_COUNTED = 100_000;
 
     /** Muster's own notes have a space before the bar, which no type of entities has. */
-    private static final String COUNT =
+    private static final String COUNT_ENTITIES =
             "SELECT count(*) FROM (SELECT persistence_id FROM (SELECT persistence_id FROM entity"
                     + " UNION ALL SELECT persistence_id FROM state) WHERE persistence_id NOT GLOB 'muster *' LIMIT ?)";
 
@@ -36,7 +36,7 @@ public final class ServedFile implements AutoCloseable {
     public static ServedFile open(Config config) {
         SqliteStore store = SqliteStore.open(SqliteSettings.from(config));
         try {
-            return new ServedFile(store, store.write(Marks::leave).join());
+            return new ServedFile(store, store.write(FileMarkers::insertNew).join());
         } catch (CompletionException failed) {
             store.close();
             Throwable cause = failed.getCause() == null ? failed : failed.getCause();
@@ -50,22 +50,22 @@ public final class ServedFile implements AutoCloseable {
     }
 
     /** Whether the file has the mark of another node; fails if it cannot be read now, or is not in its place. */
-    public CompletionStage<Boolean> hasMark(String other) {
-        return store.hasMark(other);
+    public CompletionStage<Boolean> hasMark(String marker) {
+        return store.hasMarker(marker);
     }
 
     /** What is in the file, for people: "new", or how many entities have something stored. */
     public CompletionStage<String> contents() {
-        return store.read(statements -> statements.number(COUNT, MOST_COUNTED + 1))
-                .thenApply(ServedFile::told);
+        return store.read(db -> db.queryLong(COUNT_ENTITIES, MAX_COUNTED + 1))
+                .thenApply(ServedFile::describeEntityCount);
     }
 
-    private static String told(long entities) {
+    private static String describeEntityCount(long entities) {
         if (entities == 0) {
             return "new";
         }
-        return entities > MOST_COUNTED
-                ? "more than " + MOST_COUNTED + " entities"
+        return entities > MAX_COUNTED
+                ? "more than " + MAX_COUNTED + " entities"
                 : entities + (entities == 1 ? " entity" : " entities");
     }
 

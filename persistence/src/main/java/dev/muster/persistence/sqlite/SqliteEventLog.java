@@ -4,9 +4,9 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.Stripe;
-import dev.muster.persistence.sqlite.LogTable.Choice;
-import dev.muster.persistence.sqlite.LogTable.Page;
+import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.sqlite.EventLogQueries.EventFilter;
+import dev.muster.persistence.sqlite.EventLogQueries.LogPage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -23,53 +23,56 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /** The log of the SQLite journal: reads page after page, and looks for more ten times a second when there is none. */
 public final class SqliteEventLog implements EventLog {
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Serialization serialization;
     private final SqliteStore store;
-    private final LogSync sync;
+    private final WalSync walSync;
 
     /** Opens the file that the actor system's configuration names, until the system ends. For {@link EventLog#of}. */
     public SqliteEventLog(ExtendedActorSystem system) {
         this(
                 system,
-                LogSync.of(
+                WalSync.of(
                         SqliteSettings.from(system.settings().config()),
                         system.dispatchers().lookup(Dispatchers.DefaultBlockingDispatcherId())));
     }
 
-    SqliteEventLog(ExtendedActorSystem system, LogSync sync) {
+    SqliteEventLog(ExtendedActorSystem system, WalSync walSync) {
         this.serialization = SerializationExtension.get(system);
         this.store = SqliteStore.open(system);
-        this.sync = sync;
+        this.walSync = walSync;
         system.registerOnTermination(store::close);
     }
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after) {
-        return events(new Choice(entityType + "|", slices, Stripe.ALL), after);
+        return events(new EventFilter(entityType + "|", slices, SliceStripe.ALL), after);
     }
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
-        return events(new Choice(entityType + "|", Slices.ALL, new Stripe(stripe, stripes)), after);
+        return events(new EventFilter(entityType + "|", Slices.ALL, new SliceStripe(stripe, stripes)), after);
     }
 
-    private Source<EntityEvent<Object>, NotUsed> events(Choice choice, EventOffset after) {
-        return Source.lazyCompletionStage(() -> store.read(statements -> LogTable.positionOf(statements, after)))
-                .flatMapConcat(start -> Source.unfoldAsync(start, from -> next(choice, from)))
+    private Source<EntityEvent<Object>, NotUsed> events(EventFilter filter, EventOffset after) {
+        return Source.lazyCompletionStage(() -> store.read(db -> EventLogQueries.resolveOrdinal(db, after)))
+                .flatMapConcat(start -> Source.unfoldAsync(start, afterOrdinal -> readNextPage(filter, afterOrdinal)))
                 .mapConcat(events -> events);
     }
 
-    private CompletionStage<Optional<Pair<Long, List<EntityEvent<Object>>>>> next(Choice choice, long from) {
-        return store.read(statements -> LogTable.after(statements, serialization, choice, from))
-                .thenCompose(sync::whenSynced)
-                .thenCompose(page -> page.readTo() > from ? CompletableFuture.completedFuture(page) : later(page))
+    private CompletionStage<Optional<Pair<Long, List<EntityEvent<Object>>>>> readNextPage(
+            EventFilter filter, long afterOrdinal) {
+        return store.read(db -> EventLogQueries.readPageAfter(db, serialization, filter, afterOrdinal))
+                .thenCompose(walSync::whenSynced)
+                .thenCompose(page -> page.readTo() > afterOrdinal
+                        ? CompletableFuture.completedFuture(page)
+                        : afterPollInterval(page))
                 .thenApply(page -> Optional.of(Pair.create(page.readTo(), page.events())));
     }
 
-    private static CompletionStage<Page> later(Page page) {
+    private static CompletionStage<LogPage> afterPollInterval(LogPage page) {
         return CompletableFuture.supplyAsync(
-                () -> page, CompletableFuture.delayedExecutor(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
+                () -> page, CompletableFuture.delayedExecutor(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
     }
 }

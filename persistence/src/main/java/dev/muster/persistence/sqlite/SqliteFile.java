@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 /** The journal's file as a node looks at it before it starts. */
 public final class SqliteFile {
     private static final Logger LOG = OneLineLogger.of(SqliteFile.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
 
     private SqliteFile() {}
 
     /** Creates the folder of a journal if it is missing, so that no other user of the machine sees what is in it. */
-    public static void createFolder(Path folder) throws IOException {
-        OwnerOnly.createFolder(folder);
+    public static void createFolder(Path directory) throws IOException {
+        OwnerOnlyFiles.createDirectory(directory);
     }
 
     /**
@@ -33,15 +33,17 @@ public final class SqliteFile {
     public static String check(Path file) {
         try {
             String identity;
-            try (Statements statements = Statements.open(SqliteSettings.of(file).withBusyTimeout(PATIENCE))) {
-                statements.begin();
-                statements.execute("ROLLBACK");
-                identity = statements.identity();
+            try (JournalConnection db =
+                    JournalConnection.open(SqliteSettings.of(file).withBusyTimeout(BUSY_TIMEOUT))) {
+                db.begin();
+                db.execute("ROLLBACK");
+                identity = db.storeIdentity();
             }
             SqliteWitness.dropIfUnused(file);
-            if (OwnerOnly.isOpenToAll(file)) {
+            if (OwnerOnlyFiles.isWorldReadable(file)) {
                 LOG.warn(
-                        "Every user of this machine can read the journal [{}]; chmod o= {}* keeps it private",
+                        "The journal [{}] is readable by every user of this machine; make it private "
+                                + "with: chmod o= {}*",
                         file,
                         file);
             }

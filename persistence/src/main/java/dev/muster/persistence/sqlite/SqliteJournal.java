@@ -1,12 +1,12 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.plugin.EncodedEvent;
-import dev.muster.persistence.plugin.EncodedWrites;
-import dev.muster.persistence.plugin.LostWrites;
-import dev.muster.persistence.plugin.Stages;
-import dev.muster.persistence.plugin.Writers;
-import dev.muster.persistence.sqlite.EventTable.Fence;
+import dev.muster.persistence.plugin.LostWriteRegistry;
+import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedWrites;
+import dev.muster.persistence.plugin.WriterRegistry;
+import dev.muster.persistence.sqlite.EventTable.EventFence;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -33,10 +33,10 @@ public final class SqliteJournal extends AsyncWriteJournal {
             SerializationExtension.get(context().system());
     private final JournalMetrics metrics = JournalMetrics.of(context().system());
     private final SqliteStore store = SqliteStore.open(context().system());
-    private final LostWrites lostWrites = LostWrites.of(context().system());
+    private final LostWriteRegistry lostWrites = LostWriteRegistry.of(context().system());
     /** For each id, the epoch that this journal took and the highest sequence number that the file has confirmed. */
-    private final Writers<AtomicReference<Fence>> fences =
-            new Writers<>(context(), metrics, id -> new AtomicReference<>(Fence.NONE));
+    private final WriterRegistry<AtomicReference<EventFence>> fences =
+            new WriterRegistry<>(context(), metrics, id -> new AtomicReference<>(EventFence.NONE));
 
     /** Opens the file that the actor system's configuration names. For Pekko, which calls it by reflection. */
     public SqliteJournal() {}
@@ -49,74 +49,74 @@ public final class SqliteJournal extends AsyncWriteJournal {
 
     @Override
     public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> messages) {
-        return new EncodedWrites(messages, serialization, metrics).storedBy(this::store);
+        return new SerializedWrites(messages, serialization, metrics).storeWith(this::storeEvents);
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-        Fence held = fence(persistenceId).get();
-        CompletableFuture<Boolean> deletion = store.read(
-                        statements -> EventTable.planDeletion(statements, persistenceId, toSequenceNr))
-                .thenCompose(plan -> delete(persistenceId, held, toSequenceNr, plan));
-        return Stages.doneForPekko(EncodedWrites.counted(metrics, lostWrites.reportFailureOf(deletion), 0));
+        EventFence held = heldFenceOf(persistenceId).get();
+        CompletableFuture<Boolean> deletion = store.read(db -> EventTable.planDeletion(db, persistenceId, toSequenceNr))
+                .thenCompose(plan -> deleteInBatches(persistenceId, held, toSequenceNr, plan));
+        return PluginFutures.toScalaVoid(
+                SerializedWrites.recordMetrics(metrics, lostWrites.reportLossOnFailure(deletion), 0));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doAsyncReplayMessages(
             String persistenceId, long fromSequenceNr, long toSequenceNr, long max, Consumer<PersistentRepr> callback) {
-        EventTable.Range range = new EventTable.Range(persistenceId, fromSequenceNr, toSequenceNr, max);
-        CompletableFuture<Boolean> replay = store.read(statements -> {
-            EventTable.replay(statements, serialization, range, callback);
+        EventTable.ReplayRange range = new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, max);
+        CompletableFuture<Boolean> replay = store.read(db -> {
+            EventTable.replay(db, serialization, range, callback);
             return true;
         });
-        return Stages.doneForPekko(replay);
+        return PluginFutures.toScalaVoid(replay);
     }
 
     @Override
     public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-        AtomicReference<Fence> held = fences.begin(sender(), persistenceId);
-        return Stages.forPekko(lostWrites
-                .recoverIfIntact(
-                        persistenceId, () -> store.write(statements -> EventTable.takeFence(statements, persistenceId)))
-                .thenApply(taken -> {
-                    held.updateAndGet(before -> taken.epoch() > before.epoch() ? taken : before);
-                    return taken.highestSequenceNr();
+        AtomicReference<EventFence> held = fences.register(sender(), persistenceId);
+        return PluginFutures.toScala(lostWrites
+                .recoverIfIntact(persistenceId, () -> store.write(db -> EventTable.acquireFence(db, persistenceId)))
+                .thenApply(acquired -> {
+                    held.updateAndGet(before -> acquired.epoch() > before.epoch() ? acquired : before);
+                    return acquired.highestSequenceNr();
                 }));
     }
 
-    private CompletableFuture<Boolean> store(String persistenceId, List<EncodedEvent> events) {
-        AtomicReference<Fence> fence = fence(persistenceId);
-        Fence held = Objects.requireNonNull(fence.get());
-        Fence after = new Fence(held.epoch(), events.get(events.size() - 1).sequenceNr());
-        CompletableFuture<Boolean> write = store.write(statements -> {
-                    EventTable.insert(statements, persistenceId, held, events);
+    private CompletableFuture<Boolean> storeEvents(String persistenceId, List<SerializedEvent> events) {
+        AtomicReference<EventFence> fence = heldFenceOf(persistenceId);
+        EventFence held = Objects.requireNonNull(fence.get());
+        EventFence after =
+                new EventFence(held.epoch(), events.get(events.size() - 1).sequenceNr());
+        CompletableFuture<Boolean> write = store.write(db -> {
+                    EventTable.insert(db, persistenceId, held, events);
                     return true;
                 })
                 .thenApply(committed -> {
-                    fence.accumulateAndGet(after, Fence::max);
+                    fence.accumulateAndGet(after, EventFence::max);
                     return committed;
                 });
-        return EncodedWrites.counted(metrics, lostWrites.reportFailureOf(write), events.size());
+        return SerializedWrites.recordMetrics(metrics, lostWrites.reportLossOnFailure(write), events.size());
     }
 
     /** Deletes an event and all before it, in portions between which others can write. */
-    private CompletableFuture<Boolean> delete(
-            String persistenceId, Fence held, long toSequenceNr, EventTable.Deletion plan) {
-        return store.write(statements -> {
+    private CompletableFuture<Boolean> deleteInBatches(
+            String persistenceId, EventFence held, long toSequenceNr, EventTable.DeletionPlan plan) {
+        return store.write(db -> {
                     if (toSequenceNr < Long.MAX_VALUE) {
-                        EventTable.countOnFrom(statements, persistenceId, held, toSequenceNr);
+                        EventTable.advanceSequenceNr(db, persistenceId, held, toSequenceNr);
                     }
-                    return EventTable.delete(statements, persistenceId, held.epoch(), plan);
+                    return EventTable.deleteNextBatch(db, persistenceId, held.epoch(), plan);
                 })
                 .thenCompose(isDone -> isDone
                         ? CompletableFuture.completedFuture(true)
-                        : delete(persistenceId, held, toSequenceNr, plan));
+                        : deleteInBatches(persistenceId, held, toSequenceNr, plan));
     }
 
-    private AtomicReference<Fence> fence(String persistenceId) {
-        AtomicReference<Fence> held = fences.of(persistenceId);
-        return held == null ? new AtomicReference<>(Fence.NONE) : held;
+    private AtomicReference<EventFence> heldFenceOf(String persistenceId) {
+        AtomicReference<EventFence> held = fences.get(persistenceId);
+        return held == null ? new AtomicReference<>(EventFence.NONE) : held;
     }
 }

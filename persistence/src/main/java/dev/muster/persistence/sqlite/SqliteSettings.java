@@ -62,7 +62,7 @@ public record SqliteSettings(
         }
         return new SqliteSettings(
                 Path.of(file),
-                synchronousNamed(sqlite.getString("synchronous")),
+                parseSynchronous(sqlite.getString("synchronous")),
                 sqlite.getInt("queue-writes"),
                 sqlite.getInt("batch-writes"),
                 sqlite.getDuration("busy-timeout"),
@@ -84,7 +84,7 @@ public record SqliteSettings(
         return new SqliteSettings(file, value, queueWrites, batchWrites, busyTimeout, readers);
     }
 
-    private static Synchronous synchronousNamed(String name) {
+    private static Synchronous parseSynchronous(String name) {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "OFF" -> Synchronous.OFF;
             case "NORMAL" -> Synchronous.NORMAL;
@@ -95,9 +95,9 @@ public record SqliteSettings(
         };
     }
 
-    private static void requireRange(String key, int value, int highest) {
-        if (value < 1 || value > highest) {
-            throw new IllegalArgumentException(ROOT + "." + key + " must be 1 to " + highest + ", was " + value);
+    private static void requireRange(String key, int value, int max) {
+        if (value < 1 || value > max) {
+            throw new IllegalArgumentException(ROOT + "." + key + " must be 1 to " + max + ", was " + value);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -20,7 +20,7 @@ import scala.concurrent.Future;
  * so that even a stale owner saves a state that was true at its sequence number.
  */
 public final class SqliteSnapshotStore extends SnapshotStore {
-    private static final String SELECTION =
+    private static final String MATCHES_CRITERIA =
             "persistence_id = ? AND sequence_nr BETWEEN ? AND ? AND timestamp BETWEEN ? AND ?";
 
     private final Serialization serialization =
@@ -38,15 +38,15 @@ public final class SqliteSnapshotStore extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return Stages.forPekko(store.read(statements -> load(statements, serialization, persistenceId, criteria)));
+        return PluginFutures.toScala(store.read(db -> loadNewest(db, serialization, persistenceId, criteria)));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-        Encoded payload = Encoded.of(serialization, snapshot);
-        Encoded extra = Encoded.ofMetadata(serialization, metadata.metadata());
-        return write(statements -> statements.update(
+        SerializedValue payload = SerializedValue.serialize(serialization, snapshot);
+        SerializedValue userMetadata = SerializedValue.serializeMetadata(serialization, metadata.metadata());
+        return write(db -> db.update(
                 "INSERT OR REPLACE INTO snapshot VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
                 metadata.persistenceId(),
                 metadata.sequenceNr(),
@@ -54,15 +54,15 @@ public final class SqliteSnapshotStore extends SnapshotStore {
                 payload.serializerId(),
                 payload.manifest(),
                 payload.bytes(),
-                extra.serializerId(),
-                extra.manifest(),
-                extra.bytes()));
+                userMetadata.serializerId(),
+                userMetadata.manifest(),
+                userMetadata.bytes()));
     }
 
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
-        return write(statements -> statements.update(
+        return write(db -> db.update(
                 "DELETE FROM snapshot WHERE persistence_id = ?1 AND sequence_nr = ?2 AND (?3 = 0 OR timestamp = ?3)",
                 metadata.persistenceId(),
                 metadata.sequenceNr(),
@@ -72,38 +72,41 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     @Override
     @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return write(statements ->
-                statements.update("DELETE FROM snapshot WHERE " + SELECTION, selection(persistenceId, criteria)));
+        return write(db ->
+                db.update("DELETE FROM snapshot WHERE " + MATCHES_CRITERIA, criteriaValues(persistenceId, criteria)));
     }
 
-    static Optional<SelectedSnapshot> load(
-            Statements statements,
-            Serialization serialization,
-            String persistenceId,
-            SnapshotSelectionCriteria criteria)
+    static Optional<SelectedSnapshot> loadNewest(
+            JournalConnection db, Serialization serialization, String persistenceId, SnapshotSelectionCriteria criteria)
             throws SQLException {
-        try (ResultSet row = statements.query(
+        try (ResultSet row = db.query(
                 "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest, payload, metadata_serializer_id,"
-                        + " metadata_manifest, metadata FROM snapshot WHERE " + SELECTION
+                        + " metadata_manifest, metadata FROM snapshot WHERE " + MATCHES_CRITERIA
                         + " ORDER BY sequence_nr DESC LIMIT 1",
-                selection(persistenceId, criteria))) {
-            return row.next() ? Optional.of(selected(serialization, persistenceId, row)) : Optional.empty();
+                criteriaValues(persistenceId, criteria))) {
+            return row.next() ? Optional.of(toSelectedSnapshot(serialization, persistenceId, row)) : Optional.empty();
         }
     }
 
-    private static Object[] selection(String id, SnapshotSelectionCriteria of) {
-        return new Object[] {id, of.minSequenceNr(), of.maxSequenceNr(), of.minTimestamp(), of.maxTimestamp()};
+    private static Object[] criteriaValues(String persistenceId, SnapshotSelectionCriteria criteria) {
+        return new Object[] {
+            persistenceId,
+            criteria.minSequenceNr(),
+            criteria.maxSequenceNr(),
+            criteria.minTimestamp(),
+            criteria.maxTimestamp()
+        };
     }
 
-    private static SelectedSnapshot selected(Serialization serialization, String persistenceId, ResultSet row)
+    private static SelectedSnapshot toSelectedSnapshot(Serialization serialization, String persistenceId, ResultSet row)
             throws SQLException {
         SnapshotMetadata metadata = new SnapshotMetadata(persistenceId, row.getLong(1), row.getLong(2));
-        Object snapshot = Objects.requireNonNull(Encoded.read(serialization, row, 3), "snapshot");
-        Object extra = Encoded.read(serialization, row, 6);
-        return SelectedSnapshot.create(extra == null ? metadata : metadata.withMetadata(extra), snapshot);
+        Object snapshot = Objects.requireNonNull(SerializedValue.readAndDeserialize(serialization, row, 3), "snapshot");
+        Object userMetadata = SerializedValue.readAndDeserialize(serialization, row, 6);
+        return SelectedSnapshot.create(userMetadata == null ? metadata : metadata.withMetadata(userMetadata), snapshot);
     }
 
-    private Future<@Nullable Void> write(Statements.Work<Integer> work) {
-        return Stages.doneForPekko(store.write(work));
+    private Future<@Nullable Void> write(JournalConnection.SqlWork<Integer> work) {
+        return PluginFutures.toScalaVoid(store.write(work));
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.persistence.plugin.Encoded;
 import dev.muster.persistence.plugin.HeldEpochs;
+import dev.muster.persistence.plugin.SerializedValue;
 import dev.muster.persistence.plugin.StateStorePlugin;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -24,37 +24,38 @@ public final class SqliteStateStore extends StateStorePlugin {
     }
 
     @Override
-    protected CompletableFuture<GetObjectResult<Object>> read(String persistenceId) {
-        return store.write(statements -> StateTable.takeFence(statements, persistenceId))
+    protected CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId) {
+        return store.write(db -> StateTable.acquireFence(db, persistenceId))
                 .thenApplyAsync(
-                        fence -> {
-                            heldEpochs.take(persistenceId, fence.epoch());
-                            heldEpochs.confirm(persistenceId, fence.revision());
-                            return result(fence.state(), fence.revision());
+                        fenced -> {
+                            heldEpochs.recordAcquired(persistenceId, fenced.epoch());
+                            heldEpochs.confirmRevision(persistenceId, fenced.revision());
+                            return toGetObjectResult(fenced.state(), fenced.revision());
                         },
                         system.dispatcher());
     }
 
     @Override
-    protected CompletableFuture<?> write(String persistenceId, long revision, Encoded state) {
-        return write(persistenceId, statements -> revision, state);
+    protected CompletableFuture<?> write(String persistenceId, long revision, SerializedValue state) {
+        return write(persistenceId, db -> revision, state);
     }
 
     @Override
     protected CompletableFuture<?> delete(String persistenceId) {
-        return write(persistenceId, statements -> StateTable.revision(statements, persistenceId) + 1, Encoded.ABSENT);
+        return write(persistenceId, db -> StateTable.readRevision(db, persistenceId) + 1, SerializedValue.ABSENT);
     }
 
-    private CompletableFuture<?> write(String persistenceId, Statements.Work<Long> nextRevision, Encoded state) {
-        long heldEpoch = heldEpochs.of(persistenceId);
+    private CompletableFuture<?> write(
+            String persistenceId, JournalConnection.SqlWork<Long> nextRevision, SerializedValue state) {
+        long heldEpoch = heldEpochs.epochOf(persistenceId);
         long confirmed = heldEpochs.confirmedRevision(persistenceId);
         long nowMillis = System.currentTimeMillis();
-        return store.write(statements -> {
-                    long revision = nextRevision.run(statements);
-                    StateTable.Row row = new StateTable.Row(persistenceId, revision, nowMillis, state);
-                    StateTable.write(statements, row, heldEpoch, confirmed);
+        return store.write(db -> {
+                    long revision = nextRevision.run(db);
+                    StateTable.StateRow row = new StateTable.StateRow(persistenceId, revision, nowMillis, state);
+                    StateTable.write(db, row, heldEpoch, confirmed);
                     return revision;
                 })
-                .thenAccept(revision -> heldEpochs.confirm(persistenceId, revision));
+                .thenAccept(revision -> heldEpochs.confirmRevision(persistenceId, revision));
     }
 }

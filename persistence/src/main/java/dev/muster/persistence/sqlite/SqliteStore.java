@@ -15,21 +15,21 @@ import org.jspecify.annotations.Nullable;
  * threads and connections; then it can be opened again.
  */
 public final class SqliteStore implements AutoCloseable {
-    private static final Map<Path, SqliteStore> OPEN = new HashMap<>();
+    private static final Map<Path, SqliteStore> OPEN_STORES = new HashMap<>();
 
     private final SqliteSettings settings;
     private final PinnedFile file;
-    private final Condition condition = new Condition();
+    private final SqliteFaultTracker faultTracker = new SqliteFaultTracker();
     private final SqliteWriter writer;
-    private final SqliteReaders readers;
-    /** Guarded by {@link #OPEN}. */
-    private int users;
+    private final SqliteReaderPool readers;
+    /** Guarded by {@link #OPEN_STORES}. */
+    private int referenceCount;
 
     private SqliteStore(SqliteSettings settings) {
         this.settings = settings;
         this.file = new PinnedFile(settings);
-        this.writer = new SqliteWriter(settings, file, condition);
-        this.readers = new SqliteReaders(settings, file, condition);
+        this.writer = new SqliteWriter(settings, file, faultTracker);
+        this.readers = new SqliteReaderPool(settings, file, faultTracker);
     }
 
     /**
@@ -50,50 +50,50 @@ public final class SqliteStore implements AutoCloseable {
      * @throws IllegalStateException if the file is open with other settings
      */
     public static SqliteStore open(SqliteSettings settings) {
-        synchronized (OPEN) {
-            SqliteStore store = OPEN.get(settings.file());
+        synchronized (OPEN_STORES) {
+            SqliteStore store = OPEN_STORES.get(settings.file());
             if (store == null) {
                 store = new SqliteStore(settings);
                 store.writer.start();
-                CompletableFuture<?> unused = store.write(statements -> 0); // what is wrong is to be known at once
-                OPEN.put(settings.file(), store);
+                CompletableFuture<?> unused = store.write(db -> 0); // what is wrong is to be known at once
+                OPEN_STORES.put(settings.file(), store);
             } else if (!store.settings.equals(settings)) {
                 throw new IllegalStateException("The journal file [" + settings.file()
                         + "] is open in this process with other settings: " + store.settings);
             }
-            store.users++;
+            store.referenceCount++;
             return store;
         }
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> write(Statements.Work<T> work) {
+    <T extends @Nullable Object> CompletableFuture<T> write(JournalConnection.SqlWork<T> work) {
         return writer.submit(work);
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> read(Statements.Work<T> read) {
+    <T extends @Nullable Object> CompletableFuture<T> read(JournalConnection.SqlWork<T> read) {
         return readers.submit(read);
     }
 
-    /** Whether one of the {@link Marks} is in the file; fails if the file cannot be read now, or is not in its place. */
-    public CompletableFuture<Boolean> hasMark(String mark) {
-        return read(statements -> {
-            boolean isThere = Marks.isThere(statements, mark);
+    /** Whether one of the {@link FileMarkers} is in the file; fails if the file cannot be read now, or is not in its place. */
+    public CompletableFuture<Boolean> hasMarker(String marker) {
+        return read(db -> {
+            boolean isPresent = FileMarkers.contains(db, marker);
             file.requireInPlace();
-            return isThere;
+            return isPresent;
         });
     }
 
     /** Why it takes no writes, if so. */
     public Optional<StoreFault> fault() {
-        return file.fault().or(condition::fault);
+        return file.fault().or(faultTracker::fault);
     }
 
     @Override
     public void close() {
-        synchronized (OPEN) {
-            users--;
-            if (users == 0) {
-                OPEN.remove(settings.file());
+        synchronized (OPEN_STORES) {
+            referenceCount--;
+            if (referenceCount == 0) {
+                OPEN_STORES.remove(settings.file());
                 writer.close();
                 readers.close();
                 file.close();

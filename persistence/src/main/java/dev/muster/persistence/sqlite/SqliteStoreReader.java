@@ -2,8 +2,8 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.Stripe;
+import dev.muster.persistence.plugin.SerializedValue;
+import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.StoreReader;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -21,12 +21,12 @@ import org.apache.pekko.serialization.SerializationExtension;
 
 /** Reads the journal's file through the connections that recoveries use, so writers do not wait for it. */
 public final class SqliteStoreReader extends StoreReader {
-    private static final String STATE =
+    private static final String SELECT_STATE =
             "SELECT revision, timestamp, serializer_id, serializer_manifest, payload FROM state WHERE persistence_id = ?";
 
-    private static final String STATE_IDS = "SELECT persistence_id FROM state"
+    private static final String SELECT_STATE_IDS = "SELECT persistence_id FROM state"
             + " WHERE persistence_id > ? AND persistence_id < ? ORDER BY persistence_id LIMIT ?";
-    private static final int PAGE_IDS = 1000;
+    private static final int IDS_PER_PAGE = 1000;
 
     private final Serialization serialization;
     private final SqliteStore store;
@@ -38,68 +38,72 @@ public final class SqliteStoreReader extends StoreReader {
     }
 
     @Override
-    public Optional<State> state(String persistenceId) {
-        return await(store.read(statements -> state(statements, persistenceId)));
+    public Optional<StoredState> readState(String persistenceId) {
+        return await(store.read(db -> queryState(db, persistenceId)));
     }
 
-    private Optional<State> state(Statements statements, String persistenceId) throws SQLException {
-        try (ResultSet row = statements.query(STATE, persistenceId)) {
-            Object value = row.next() ? Encoded.read(serialization, row, 3) : null;
+    private Optional<StoredState> queryState(JournalConnection db, String persistenceId) throws SQLException {
+        try (ResultSet row = db.query(SELECT_STATE, persistenceId)) {
+            Object value = row.next() ? SerializedValue.readAndDeserialize(serialization, row, 3) : null;
             return value == null
                     ? Optional.empty()
-                    : Optional.of(new State(row.getLong(1), Instant.ofEpochMilli(row.getLong(2)), value));
+                    : Optional.of(new StoredState(row.getLong(1), Instant.ofEpochMilli(row.getLong(2)), value));
         }
     }
 
     @Override
-    public StateIds stateIds(String entityType, Optional<String> after) {
+    public StateIdPage listStateIds(String entityType, Optional<String> after) {
         String from = after.orElse(entityType + '|');
         String to = entityType + (char) ('|' + 1);
-        return await(store.read(statements -> {
+        return await(store.read(db -> {
             List<String> ids = new ArrayList<>();
-            try (ResultSet rows = statements.query(STATE_IDS, from, to, PAGE_IDS)) {
+            try (ResultSet rows = db.query(SELECT_STATE_IDS, from, to, IDS_PER_PAGE)) {
                 while (rows.next()) {
                     ids.add(rows.getString(1));
                 }
             }
-            return new StateIds(ids, ids.size() < PAGE_IDS ? Optional.empty() : Optional.of(ids.get(PAGE_IDS - 1)));
+            return new StateIdPage(
+                    ids, ids.size() < IDS_PER_PAGE ? Optional.empty() : Optional.of(ids.get(IDS_PER_PAGE - 1)));
         }));
     }
 
     @Override
-    public Optional<SelectedSnapshot> snapshot(String persistenceId) {
-        return await(store.read(statements -> SqliteSnapshotStore.load(
-                statements, serialization, persistenceId, SnapshotSelectionCriteria.latest())));
+    public Optional<SelectedSnapshot> readNewestSnapshot(String persistenceId) {
+        return await(store.read(db ->
+                SqliteSnapshotStore.loadNewest(db, serialization, persistenceId, SnapshotSelectionCriteria.latest())));
     }
 
     @Override
-    public long highest(String persistenceId) {
-        return await(store.read(statements ->
-                statements.number("SELECT last_sequence_nr FROM entity WHERE persistence_id = ?", persistenceId)));
+    public long readHighestSequenceNr(String persistenceId) {
+        return await(store.read(
+                db -> db.queryLong("SELECT last_sequence_nr FROM entity WHERE persistence_id = ?", persistenceId)));
     }
 
     @Override
-    public void replay(String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into) {
-        EventTable.Range range = new EventTable.Range(persistenceId, fromSequenceNr, toSequenceNr, Long.MAX_VALUE);
-        await(store.read(statements -> {
-            EventTable.feed(statements, serialization, range, inTime(into));
+    public void replay(
+            String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer) {
+        EventTable.ReplayRange range =
+                new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, Long.MAX_VALUE);
+        await(store.read(db -> {
+            EventTable.replayRemaining(db, serialization, range, withDeadline(consumer));
             return true;
         }));
     }
 
     @Override
     public EventOffset offsetAt(Instant time) {
-        return await(store.read(statements ->
-                new LogTable.Position(lastBefore(statements, time.toEpochMilli()), statements.identity()).offset()));
+        return await(store.read(
+                db -> new EventLogQueries.SqliteOffset(lastOrdinalBefore(db, time.toEpochMilli()), db.storeIdentity())
+                        .toEventOffset()));
     }
 
     /** Times have no index, but grow with the numbers of the log, unless the clock of the machine was set back. */
-    private static long lastBefore(Statements statements, long millis) throws SQLException {
+    private static long lastOrdinalBefore(JournalConnection db, long millis) throws SQLException {
         long low = 0;
-        long high = LogTable.highest(statements);
+        long high = EventLogQueries.highestOrdinal(db);
         while (low < high) {
             long middle = low + (high - low + 1) / 2;
-            long storedAt = statements.number(
+            long storedAt = db.queryLong(
                     "SELECT timestamp FROM event WHERE ordinal <= ? ORDER BY ordinal DESC LIMIT 1", middle);
             if (storedAt < millis) {
                 low = middle;
@@ -111,14 +115,15 @@ public final class SqliteStoreReader extends StoreReader {
     }
 
     @Override
-    public Page events(String entityType, EventOffset after) {
-        LogTable.Choice choice = new LogTable.Choice(entityType + "|", Slices.ALL, Stripe.ALL);
-        return await(store.read(statements -> {
-            long end = LogTable.highest(statements);
-            LogTable.Page page =
-                    LogTable.after(statements, serialization, choice, LogTable.positionOf(statements, after));
-            EventOffset next = new LogTable.Position(page.readTo(), statements.identity()).offset();
-            return new Page(page.events(), next, page.readTo() < end);
+    public EventPage readEvents(String entityType, EventOffset after) {
+        EventLogQueries.EventFilter filter =
+                new EventLogQueries.EventFilter(entityType + "|", Slices.ALL, SliceStripe.ALL);
+        return await(store.read(db -> {
+            long end = EventLogQueries.highestOrdinal(db);
+            EventLogQueries.LogPage page =
+                    EventLogQueries.readPageAfter(db, serialization, filter, EventLogQueries.resolveOrdinal(db, after));
+            EventOffset next = new EventLogQueries.SqliteOffset(page.readTo(), db.storeIdentity()).toEventOffset();
+            return new EventPage(page.events(), next, page.readTo() < end);
         }));
     }
 

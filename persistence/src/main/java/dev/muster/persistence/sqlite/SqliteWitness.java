@@ -2,7 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.Witness;
-import dev.muster.persistence.plugin.NodeList;
+import dev.muster.persistence.plugin.NodeListFormat;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -17,7 +17,7 @@ import org.sqlite.SQLiteConfig;
  * nodes of one machine share a file.
  */
 public final class SqliteWitness implements Witness, AutoCloseable {
-    private static final String TABLE = """
+    private static final String CREATE_TABLE = """
             CREATE TABLE IF NOT EXISTS cluster_record (
                 name TEXT NOT NULL PRIMARY KEY,
                 revision INTEGER NOT NULL,
@@ -42,14 +42,14 @@ public final class SqliteWitness implements Witness, AutoCloseable {
 
     /** Drops all records if no process has the file open. Then all who ran on it have ended, and those who follow may have other addresses. */
     public static void dropIfUnused(Path file) throws SQLException {
-        SQLiteConfig alone = new SQLiteConfig();
-        alone.setLockingMode(SQLiteConfig.LockingMode.EXCLUSIVE);
-        alone.setBusyTimeout(0);
-        try (Connection connection = Connections.open(file, alone);
+        SQLiteConfig exclusive = new SQLiteConfig();
+        exclusive.setLockingMode(SQLiteConfig.LockingMode.EXCLUSIVE);
+        exclusive.setBusyTimeout(0);
+        try (Connection connection = SqliteConnections.open(file, exclusive);
                 Statement statement = connection.createStatement()) {
             statement.execute("DROP TABLE IF EXISTS cluster_record");
         } catch (SQLException failed) {
-            if (!SqliteFailure.isBusy(failed)) {
+            if (!SqliteErrors.isBusy(failed)) {
                 throw failed;
             }
         }
@@ -58,39 +58,39 @@ public final class SqliteWitness implements Witness, AutoCloseable {
     /** Reads where writes are made, one after the other, so that none before is missing. */
     @Override
     public CompletionStage<ClusterRecord> read() {
-        return store.write(this::present);
+        return store.write(this::readRecord);
     }
 
     @Override
     public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
-        return store.write(statements -> {
-            ClusterRecord present = present(statements);
-            if (present.revision() != next.revision() - 1) {
-                return present;
+        return store.write(db -> {
+            ClusterRecord stored = readRecord(db);
+            if (stored.revision() != next.revision() - 1) {
+                return stored;
             }
-            statements.execute(TABLE);
-            statements.update(
+            db.execute(CREATE_TABLE);
+            db.update(
                     WRITE,
                     clusterName,
                     next.revision(),
                     next.clusterId(),
-                    NodeList.format(next.voters()),
-                    NodeList.format(next.out()));
+                    NodeListFormat.format(next.voters()),
+                    NodeListFormat.format(next.out()));
             return next;
         });
     }
 
-    private ClusterRecord present(Statements statements) throws SQLException {
-        if (statements.number(HAS_TABLE) == 0) {
+    private ClusterRecord readRecord(JournalConnection db) throws SQLException {
+        if (db.queryLong(HAS_TABLE) == 0) {
             return ClusterRecord.NONE;
         }
-        try (ResultSet row = statements.query(READ, clusterName)) {
+        try (ResultSet row = db.query(READ, clusterName)) {
             return row.next()
                     ? new ClusterRecord(
                             row.getLong(1),
                             row.getLong(2),
-                            new TreeSet<>(NodeList.parse(row.getString(3))),
-                            NodeList.parse(row.getString(4)))
+                            new TreeSet<>(NodeListFormat.parse(row.getString(3))),
+                            NodeListFormat.parse(row.getString(4)))
                     : ClusterRecord.NONE;
         }
     }

@@ -26,26 +26,26 @@ import org.slf4j.Logger;
  */
 final class SqliteWriter implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(SqliteWriter.class);
-    private static final Task<?> LAST = new Task<>(statements -> "closed");
-    private static final Duration BETWEEN_PROBES = Duration.ofSeconds(1);
+    private static final WriteTask<?> SHUTDOWN = new WriteTask<>(db -> "closed");
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
     /** Between attempts at a transaction that finds a lock after it has begun, which costs a connection each. */
-    private static final Duration BETWEEN_ATTEMPTS = Duration.ofMillis(10);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
 
     private final SqliteSettings settings;
     private final PinnedFile file;
-    private final Condition condition;
-    private final Checkpoint checkpoint;
-    private final BlockingQueue<Task<?>> queue;
+    private final SqliteFaultTracker faultTracker;
+    private final WalCheckpointer checkpointer;
+    private final BlockingQueue<WriteTask<?>> queue;
     private final Thread thread;
     private boolean isClosed;
     /** Touched by the writer thread alone. */
-    private @Nullable Statements current;
+    private @Nullable JournalConnection connection;
 
-    SqliteWriter(SqliteSettings settings, PinnedFile file, Condition condition) {
+    SqliteWriter(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
         this.settings = settings;
         this.file = file;
-        this.condition = condition;
-        this.checkpoint = new Checkpoint(settings.file(), System.nanoTime());
+        this.faultTracker = faultTracker;
+        this.checkpointer = new WalCheckpointer(settings.file(), System.nanoTime());
         this.queue = new LinkedBlockingQueue<>(settings.queueWrites());
         this.thread = new Thread(this::writeUntilClosed, "muster-sqlite-writer");
         thread.setDaemon(true);
@@ -56,8 +56,8 @@ final class SqliteWriter implements AutoCloseable {
     }
 
     /** Queues work, which may run twice; nothing of the first run is kept then. The future fails at once if the queue is full or the writer is closed. */
-    <T extends @Nullable Object> CompletableFuture<T> submit(Statements.Work<T> work) {
-        Task<T> task = new Task<>(work);
+    <T extends @Nullable Object> CompletableFuture<T> submit(JournalConnection.SqlWork<T> work) {
+        WriteTask<T> task = new WriteTask<>(work);
         synchronized (this) {
             if (isClosed) {
                 task.fail(new IllegalStateException("The journal file [" + settings.file() + "] is closed."));
@@ -76,7 +76,7 @@ final class SqliteWriter implements AutoCloseable {
             isClosed = true;
         }
         try {
-            queue.put(LAST);
+            queue.put(SHUTDOWN);
             thread.join();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -84,128 +84,135 @@ final class SqliteWriter implements AutoCloseable {
     }
 
     private void writeUntilClosed() {
-        List<Task<?>> batch = new ArrayList<>();
-        boolean isLast = false;
-        while (!isLast) {
-            batch.add(next());
+        List<WriteTask<?>> batch = new ArrayList<>();
+        boolean isShuttingDown = false;
+        while (!isShuttingDown) {
+            batch.add(awaitNextTask());
             queue.drainTo(batch, settings.batchWrites() - 1);
-            isLast = batch.remove(LAST);
+            isShuttingDown = batch.remove(SHUTDOWN);
             while (!batch.isEmpty()) {
-                commit(batch);
+                commitBatch(batch);
             }
         }
-        abandonConnection();
+        discardConnection();
     }
 
     /** What was queued first; while there is a fault, a write that changes nothing if that does not come soon. */
-    private Task<?> next() {
+    private WriteTask<?> awaitNextTask() {
         try {
-            Task<?> queued = queue.poll(BETWEEN_PROBES.toNanos(), TimeUnit.NANOSECONDS);
-            while (queued == null && !condition.isPassing()) {
-                lookAtFile();
-                queued = queue.poll(BETWEEN_PROBES.toNanos(), TimeUnit.NANOSECONDS);
+            WriteTask<?> queued = queue.poll(PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+            while (queued == null && !faultTracker.hasTransientFault()) {
+                runIdleChecks();
+                queued = queue.poll(PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
             }
-            return queued == null
-                    ? new Task<>(statements -> statements.update("UPDATE store SET identity = identity"))
-                    : queued;
+            return queued == null ? new WriteTask<>(db -> db.update("UPDATE store SET identity = identity")) : queued;
         } catch (InterruptedException interrupted) {
-            throw new AssertionError("Nobody interrupts the writer thread", interrupted);
+            throw new AssertionError("The SQLite writer thread must not be interrupted", interrupted);
         }
     }
 
     /** So that what is wrong with its place is known and logged at once, not with the next write. */
-    private void lookAtFile() {
+    private void runIdleChecks() {
         try {
             file.requireInPlace();
         } catch (SQLException displaced) {
-            if (condition.failed(displaced)) {
-                LOG.warn("[{}] takes no writes", settings.file(), displaced);
+            if (faultTracker.recordFailure(displaced)) {
+                LOG.warn("The journal [{}] does not accept writes", settings.file(), displaced);
             }
             return;
         }
-        if (current != null) {
-            keepLogSmall();
+        if (connection != null) {
+            checkpointIfDue();
         }
     }
 
     /** Leaves those in the batch that are to be tried again. */
     @SuppressWarnings("CatchingUnchecked") // whatever broke, the callers must hear of it and the thread must go on
-    private void commit(List<Task<?>> batch) {
+    private void commitBatch(List<WriteTask<?>> batch) {
         boolean hasBegun = false;
         try {
-            Statements statements = openStatements();
-            statements.begin(deadlineNanos(batch.get(0)));
+            JournalConnection db = getOrOpenConnection();
+            db.begin(deadlineNanos(batch.get(0)));
             hasBegun = true;
-            write(statements, batch);
-        } catch (SQLException broken) {
-            if (hasBegun || !SqliteFailure.isBusy(broken)) {
-                abandonConnection();
+            runAndCommit(db, batch);
+        } catch (SQLException failure) {
+            if (hasBegun || !SqliteErrors.isBusy(failure)) {
+                discardConnection();
             }
-            failOverdue(batch, SqliteFailure.explained(settings.file(), broken));
+            failUnretryableTasks(batch, SqliteErrors.withExplanation(settings.file(), failure));
             if (hasBegun && !batch.isEmpty()) {
-                LockSupport.parkNanos(BETWEEN_ATTEMPTS.toNanos());
+                LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
             }
             return;
-        } catch (RuntimeException | Error broken) {
-            abandonConnection();
-            LOG.error("[{}] did not get a transaction of [{}] writes", settings.file(), batch.size(), broken);
-            batch.forEach(task -> task.fail(broken));
+        } catch (RuntimeException | Error failure) {
+            discardConnection();
+            LOG.error(
+                    "Failed to commit a transaction to the journal [{}] because of an unexpected error; {} "
+                            + "writes failed",
+                    settings.file(),
+                    batch.size(),
+                    failure);
+            batch.forEach(task -> task.fail(failure));
             batch.clear();
             return;
         }
-        if (condition.works()) {
-            LOG.info("[{}] takes writes again", settings.file());
+        if (faultTracker.recordSuccess()) {
+            LOG.info("The journal [{}] accepts writes again", settings.file());
         }
-        batch.forEach(Task::complete);
+        batch.forEach(WriteTask::complete);
         batch.clear();
-        keepLogSmall();
+        checkpointIfDue();
     }
 
     /** All of the batch, unless it was for a lock. */
-    private void failOverdue(List<Task<?>> batch, SQLException cause) {
-        if (condition.failed(cause)) {
-            LOG.warn("[{}] did not take a transaction of [{}] writes", settings.file(), batch.size(), cause);
+    private void failUnretryableTasks(List<WriteTask<?>> batch, SQLException cause) {
+        if (faultTracker.recordFailure(cause)) {
+            LOG.warn(
+                    "Failed to commit a transaction to the journal [{}]; it contained {} writes",
+                    settings.file(),
+                    batch.size(),
+                    cause);
         }
         batch.removeIf(task -> {
-            boolean isOver = !SqliteFailure.isBusy(cause) || System.nanoTime() - deadlineNanos(task) >= 0;
-            if (isOver) {
+            boolean mustFail = !SqliteErrors.isBusy(cause) || System.nanoTime() - deadlineNanos(task) >= 0;
+            if (mustFail) {
                 task.fail(cause);
             }
-            return isOver;
+            return mustFail;
         });
     }
 
-    private void keepLogSmall() {
+    private void checkpointIfDue() {
         try {
-            checkpoint.ifDue(openStatements(), System.nanoTime());
+            checkpointer.checkpointIfDue(getOrOpenConnection(), System.nanoTime());
         } catch (SQLException | IOException failed) {
-            LOG.warn("[{}] has a log that could not be copied into it", settings.file(), failed);
-            abandonConnection();
+            LOG.warn("Failed to checkpoint the write-ahead log of the journal [{}]", settings.file(), failed);
+            discardConnection();
         }
     }
 
     /**
      * In a transaction that has begun. Hardly any batch has a piece of work that fails, so only one that has is written piece by piece.
      */
-    private void write(Statements statements, List<Task<?>> batch) throws SQLException {
-        if (!allSucceed(statements, batch)) {
-            statements.execute("ROLLBACK");
-            statements.begin(deadlineNanos(batch.get(0)));
-            for (Task<?> task : batch) {
-                task.runAlone(statements);
+    private void runAndCommit(JournalConnection db, List<WriteTask<?>> batch) throws SQLException {
+        if (!tryRunAll(db, batch)) {
+            db.execute("ROLLBACK");
+            db.begin(deadlineNanos(batch.get(0)));
+            for (WriteTask<?> task : batch) {
+                task.runInSavepoint(db);
             }
         }
         file.requireInPlace();
-        statements.commit();
+        db.commit();
     }
 
-    private long deadlineNanos(Task<?> task) {
+    private long deadlineNanos(WriteTask<?> task) {
         return task.queuedNanos + settings.busyTimeout().toNanos();
     }
 
-    private static boolean allSucceed(Statements statements, List<Task<?>> batch) throws SQLException {
-        for (Task<?> task : batch) {
-            task.run(statements);
+    private static boolean tryRunAll(JournalConnection db, List<WriteTask<?>> batch) throws SQLException {
+        for (WriteTask<?> task : batch) {
+            task.run(db);
             if (task.failure != null) {
                 return false;
             }
@@ -213,57 +220,57 @@ final class SqliteWriter implements AutoCloseable {
         return true;
     }
 
-    private Statements openStatements() throws SQLException {
-        Statements open = current;
+    private JournalConnection getOrOpenConnection() throws SQLException {
+        JournalConnection open = connection;
         if (open == null) {
             open = file.open();
-            current = open;
+            connection = open;
         }
         return open;
     }
 
-    private void abandonConnection() {
-        Statements open = current;
-        current = null;
+    private void discardConnection() {
+        JournalConnection open = connection;
+        connection = null;
         if (open != null) {
-            open.abandon();
+            open.closeQuietly();
         }
     }
 
-    private static final class Task<T extends @Nullable Object> {
-        private final Statements.Work<T> work;
+    private static final class WriteTask<T extends @Nullable Object> {
+        private final JournalConnection.SqlWork<T> work;
         private final long queuedNanos = System.nanoTime();
         private final CompletableFuture<T> future = new CompletableFuture<>();
         private @Nullable T result;
         private @Nullable Throwable failure;
 
-        Task(Statements.Work<T> work) {
+        WriteTask(JournalConnection.SqlWork<T> work) {
             this.work = work;
         }
 
         /** Runs the work; a failure that lies in the work itself is kept for its caller. */
-        void run(Statements statements) throws SQLException {
+        void run(JournalConnection db) throws SQLException {
             failure = null;
             try {
-                result = work.run(statements);
+                result = work.run(db);
             } catch (SQLException failed) {
-                if (!SqliteFailure.isOfWorkAlone(failed)) {
+                if (!SqliteErrors.isConstraintViolation(failed)) {
                     throw failed;
                 }
                 failure = failed;
-            } catch (RuntimeException refused) {
-                failure = refused;
+            } catch (RuntimeException rejected) {
+                failure = rejected;
             }
         }
 
         /** As {@link #run}, and takes back what it has changed if it fails. */
-        void runAlone(Statements statements) throws SQLException {
-            statements.execute("SAVEPOINT task");
-            run(statements);
+        void runInSavepoint(JournalConnection db) throws SQLException {
+            db.execute("SAVEPOINT task");
+            run(db);
             if (failure != null) {
-                statements.execute("ROLLBACK TO task");
+                db.execute("ROLLBACK TO task");
             }
-            statements.execute("RELEASE task");
+            db.execute("RELEASE task");
         }
 
         @SuppressWarnings("NullAway") // a result that is null is one that T allows

@@ -2,8 +2,8 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.RevisionConflictException;
-import dev.muster.persistence.plugin.Encoded;
 import dev.muster.persistence.plugin.LostWritesException;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 
@@ -15,28 +15,28 @@ final class StateTable {
     private static final String EPOCH_AND_REVISION = "SELECT epoch, revision FROM state WHERE persistence_id = ?";
 
     /** The fence as taken, and what it guards, both read in one statement. */
-    record Fence(long epoch, long revision, Encoded state) {}
+    record FencedState(long epoch, long revision, SerializedValue state) {}
 
     /** A state to be stored in place of the one with the revision before. */
-    record Row(String persistenceId, long revision, long timestampMillis, Encoded state) {}
+    record StateRow(String persistenceId, long revision, long timestampMillis, SerializedValue state) {}
 
     private StateTable() {}
 
     /** Stores a higher epoch than any before; writers that hold a lower one are refused from here on. */
-    static Fence takeFence(Statements statements, String persistenceId) throws SQLException {
-        try (ResultSet row = statements.query("""
+    static FencedState acquireFence(JournalConnection db, String persistenceId) throws SQLException {
+        try (ResultSet row = db.query("""
                 INSERT INTO state (persistence_id, epoch, revision, timestamp) VALUES (?, 1, 0, 0)
                 ON CONFLICT (persistence_id) DO UPDATE SET epoch = epoch + 1
                 RETURNING epoch, revision, serializer_id, serializer_manifest, payload""", persistenceId)) {
             row.next();
-            return new Fence(row.getLong(1), row.getLong(2), Encoded.columns(row, 3));
+            return new FencedState(row.getLong(1), row.getLong(2), SerializedValue.fromColumns(row, 3));
         }
     }
 
     /** Replaces the state; one that is absent deletes it. */
-    static void write(Statements statements, Row row, long heldEpoch, long confirmedRevision) throws SQLException {
-        requireNext(statements, row, heldEpoch, confirmedRevision);
-        statements.update(
+    static void write(JournalConnection db, StateRow row, long heldEpoch, long confirmedRevision) throws SQLException {
+        checkFenceAndRevision(db, row, heldEpoch, confirmedRevision);
+        db.update(
                 """
                 INSERT INTO state VALUES (?, ?, ?, ?, ?, ?, ?)
                 ON CONFLICT (persistence_id) DO UPDATE SET revision = excluded.revision, timestamp = excluded.timestamp,
@@ -52,17 +52,17 @@ final class StateTable {
     }
 
     /** The revision stored last, 0 if there is none. */
-    static long revision(Statements statements, String persistenceId) throws SQLException {
-        return statements.number("SELECT revision FROM state WHERE persistence_id = ?", persistenceId);
+    static long readRevision(JournalConnection db, String persistenceId) throws SQLException {
+        return db.queryLong("SELECT revision FROM state WHERE persistence_id = ?", persistenceId);
     }
 
     /** Refuses a writer that does not hold the fence, and one that does not know the revision stored last. */
-    private static void requireNext(Statements statements, Row row, long heldEpoch, long confirmedRevision)
-            throws SQLException {
-        try (ResultSet stored = statements.query(EPOCH_AND_REVISION, row.persistenceId())) {
-            boolean isThere = stored.next();
-            long storedEpoch = isThere ? stored.getLong(1) : 0;
-            long storedRevision = isThere ? stored.getLong(2) : 0;
+    private static void checkFenceAndRevision(
+            JournalConnection db, StateRow row, long heldEpoch, long confirmedRevision) throws SQLException {
+        try (ResultSet stored = db.query(EPOCH_AND_REVISION, row.persistenceId())) {
+            boolean exists = stored.next();
+            long storedEpoch = exists ? stored.getLong(1) : 0;
+            long storedRevision = exists ? stored.getLong(2) : 0;
             if (storedRevision < confirmedRevision) {
                 throw LostWritesException.ofRevisions(row.persistenceId(), storedRevision + 1, confirmedRevision);
             }

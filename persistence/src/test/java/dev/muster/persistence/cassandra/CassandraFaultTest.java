@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.cassandra.Relay;
+import dev.muster.cassandra.CassandraProxy;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.Ledger;
 import dev.muster.persistence.StoreFault;
@@ -38,7 +38,7 @@ class CassandraFaultTest {
     /** Sooner than Pekko's circuit breaker would give up. */
     private static final Duration SOON = Duration.ofSeconds(20);
 
-    private Relay relay;
+    private CassandraProxy proxy;
     private ActorSystem system;
     private TestKit probe;
     private String id;
@@ -48,11 +48,11 @@ class CassandraFaultTest {
     @BeforeEach
     void start() throws IOException {
         TestCassandra.keyspace(KEYSPACE);
-        relay = new Relay(TestCassandra.server().address());
+        proxy = new CassandraProxy(TestCassandra.server().address());
         system = ActorSystem.create(
                 "muster",
                 IMPATIENT
-                        .withFallback(TestCassandra.keyspace(KEYSPACE, relay.address()))
+                        .withFallback(TestCassandra.keyspace(KEYSPACE, proxy.address()))
                         .withFallback(ConfigFactory.load()));
         probe = new TestKit(system);
         id = "id-" + UUID.randomUUID();
@@ -61,15 +61,15 @@ class CassandraFaultTest {
     @AfterEach
     void stop() throws IOException {
         TestKit.shutdownActorSystem(system);
-        relay.close();
+        proxy.close();
     }
 
     @Test
-    void an_event_that_was_stored_without_an_answer_is_acknowledged_and_stored_once() {
+    void an_event_whose_response_was_lost_is_acknowledged_and_stored_once() {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        relay.lose(Relay.Loss.ANSWER);
+        proxy.dropNext(CassandraProxy.Direction.RESPONSE);
         store(ledger, "two");
 
         assertThat(JournalMetrics.of(system).unclearWrites()).isPositive();
@@ -78,11 +78,11 @@ class CassandraFaultTest {
     }
 
     @Test
-    void an_event_whose_write_was_lost_is_written_again() {
+    void an_event_whose_request_was_lost_is_written_again() {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        relay.lose(Relay.Loss.REQUEST);
+        proxy.dropNext(CassandraProxy.Direction.REQUEST);
         store(ledger, "two");
 
         assertThat(JournalMetrics.of(system).unclearWrites()).isPositive();
@@ -90,11 +90,11 @@ class CassandraFaultTest {
     }
 
     @Test
-    void an_event_whose_write_arrives_after_it_was_given_up_is_stored_once() {
+    void an_event_whose_write_arrives_after_its_timeout_is_stored_once() {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        CountDownLatch release = relay.holdRequest();
+        CountDownLatch release = proxy.holdRequest();
         CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS).execute(release::countDown);
         store(ledger, "two");
 
@@ -103,12 +103,12 @@ class CassandraFaultTest {
     }
 
     @Test
-    void a_state_that_was_stored_without_an_answer_is_acknowledged_and_its_revision_rises_once() {
+    void a_state_whose_response_was_lost_is_acknowledged_and_gets_one_revision() {
         DurableStateUpdateStore<Object> states = states();
         states.getObject(id).toCompletableFuture().join();
         states.upsertObject(id, 1, "one", "").toCompletableFuture().join();
 
-        relay.lose(Relay.Loss.ANSWER);
+        proxy.dropNext(CassandraProxy.Direction.RESPONSE);
         states.upsertObject(id, 2, "two", "").toCompletableFuture().join();
 
         states.upsertObject(id, 3, "three", "").toCompletableFuture().join();
@@ -117,14 +117,14 @@ class CassandraFaultTest {
     }
 
     @Test
-    void a_store_that_cannot_be_reached_fails_writes_soon_and_is_used_again_when_it_is_back() throws IOException {
+    void an_unreachable_store_fails_writes_quickly_and_recovers_when_it_is_back() throws IOException {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        relay.cut();
+        proxy.disconnect();
         ledger.tell("lost", ActorRef.noSender());
         probe.expectMsgClass(SOON, Ledger.Failed.class);
-        relay.mend();
+        proxy.resumeListening();
 
         ActorRef again = recovered(List.of("one"));
         store(again, "two");
@@ -132,8 +132,8 @@ class CassandraFaultTest {
     }
 
     @Test
-    void a_store_that_was_away_when_it_was_first_used_is_healthy_again_without_being_used() throws IOException {
-        relay.cut();
+    void a_store_that_was_down_at_first_use_becomes_healthy_without_traffic() throws IOException {
+        proxy.disconnect();
         system.actorOf(Ledger.props(id, probe.getRef()));
         probe.expectMsgClass(PATIENCE, Ledger.Failed.class);
         StoreHealth health = StoreHealth.of(system);
@@ -141,19 +141,19 @@ class CassandraFaultTest {
                 .singleElement()
                 .extracting(StoreFault::sentence)
                 .asString()
-                .startsWith("No Cassandra answers at [" + relay.address() + "]");
+                .startsWith("No Cassandra server responds at [" + proxy.address() + "]");
 
-        relay.mend();
+        proxy.resumeListening();
 
         await().atMost(PATIENCE).until(() -> health.faults().isEmpty());
     }
 
     @Test
-    void a_store_that_hangs_fails_writes_within_their_bound_and_is_used_again_when_it_goes_on() {
+    void a_frozen_store_fails_writes_within_the_timeout_and_recovers_when_it_resumes() {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        CountDownLatch end = relay.hang();
+        CountDownLatch end = proxy.freeze();
         ledger.tell("two", ActorRef.noSender());
         Throwable cause = probe.expectMsgClass(SOON, Ledger.Failed.class).cause();
         end.countDown();

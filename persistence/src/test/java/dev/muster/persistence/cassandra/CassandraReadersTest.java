@@ -16,11 +16,11 @@ import dev.muster.persistence.FencedException;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.Ledger;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.FencedLog.Fencing;
-import dev.muster.persistence.cassandra.index.Clock;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
+import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.IndexEntry;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.EncodedEvent;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -91,7 +91,7 @@ class CassandraReadersTest {
         long second = now();
         announce(second, "a", owner);
         follow(EventLog.of(system).events(type, Slices.ALL, EventOffset.START));
-        await().atMost(PATIENCE).until(() -> index.closed(type).join() >= second);
+        await().atMost(PATIENCE).until(() -> index.readLastClosedSecond(type).join() >= second);
         int requestsBefore = REQUESTS.get();
         await().atMost(PATIENCE).until(() -> REQUESTS.get() > requestsBefore + 20); // The reader polls the head.
 
@@ -137,7 +137,7 @@ class CassandraReadersTest {
         ledger.tell("hidden", ActorRef.noSender());
 
         probe.expectMsgClass(Ledger.Failed.class);
-        assertThat(log(id).takeFence(1).join()).isZero();
+        assertThat(log(id).acquireFence(1).join()).isZero();
     }
 
     @Test
@@ -147,22 +147,22 @@ class CassandraReadersTest {
 
         index.add(IndexEntry.announcement(second, type + "|a", 1, 1, 1)).join();
 
-        assertThat(index.entries(type, second, Slices.ALL).join())
-                .extracting(IndexEntry::last)
+        assertThat(index.readEntries(type, second, Slices.ALL).join())
+                .extracting(IndexEntry::lastSequenceNr)
                 .containsExactly(3L);
     }
 
     @Test
     void a_node_whose_clock_is_two_days_ahead_is_detected_and_closes_no_future_second() {
         StoreClock clock = new StoreClock(session, ahead(Duration.ofDays(2)), JournalMetrics.of(system));
-        clock.ready().join();
+        clock.whenMeasured().join();
         assertThat(JournalMetrics.of(system).clockSkew()).isCloseTo(Duration.ofDays(2), Duration.ofMinutes(1));
         follow(new CassandraEventLog((ExtendedActorSystem) system, clock).events(type, Slices.ALL, EventOffset.START));
 
         store("a", "one", "two", "three");
 
         awaitEvents("one", "two", "three");
-        assertThat(index.closed(type).join()).isLessThan(now() + 60);
+        assertThat(index.readLastClosedSecond(type).join()).isLessThan(now() + 60);
         assertThat(received)
                 .allMatch(event -> event.storedAt().isBefore(Instant.now().plusSeconds(60)));
     }
@@ -173,7 +173,7 @@ class CassandraReadersTest {
         store("a", "before");
         awaitEvents("before");
 
-        index.close(type, now() + Duration.ofDays(2).toSeconds()).join();
+        index.closeUpTo(type, now() + Duration.ofDays(2).toSeconds()).join();
         store("b", "one", "two", "three");
 
         awaitEvents("before", "one", "two", "three");
@@ -210,7 +210,7 @@ class CassandraReadersTest {
     }
 
     @Test
-    void a_second_with_more_entries_than_one_request_returns_is_read_whole() {
+    void a_second_with_more_entries_than_one_page_is_read_completely() {
         long second = now();
         for (int batch = 0; batch < 15; batch++) {
             IntStream.range(batch * 100, batch * 100 + 100)
@@ -219,7 +219,9 @@ class CassandraReadersTest {
                     .forEach(CompletableFuture::join);
         }
 
-        assertThat(index.entries(type, second, Slices.ALL).join()).hasSize(1500).isSortedAccordingTo(IndexEntry.ORDER);
+        assertThat(index.readEntries(type, second, Slices.ALL).join())
+                .hasSize(1500)
+                .isSortedAccordingTo(IndexEntry.ORDER);
     }
 
     @Test
@@ -229,7 +231,8 @@ class CassandraReadersTest {
         for (String internal : List.of("$agenda", "$roster")) {
             storeUnder(internal + "|" + type + "|1", "entry");
 
-            assertThat(index.seconds(internal, first, now()).join().filled()).isEmpty();
+            assertThat(index.findNonEmptySeconds(internal, first, now()).join().nonEmpty())
+                    .isEmpty();
         }
     }
 
@@ -264,14 +267,18 @@ class CassandraReadersTest {
 
     private FencedLog recovered(String id) {
         FencedLog log = log(type + "|" + id);
-        log.takeFence(1).join();
+        log.acquireFence(1).join();
         return log;
     }
 
     private FencedLog log(String persistenceId) {
-        long partitionEvents = session.store().join().partitionEvents();
+        long partitionEvents = session.storeIdentity().join().eventsPerPartition();
         return new FencedLog(
-                persistenceId, new CassandraPartitions(session), partitionEvents, Fencing.EVERY_WRITE, () -> {});
+                persistenceId,
+                new CassandraPartitionStore(session),
+                partitionEvents,
+                FencingMode.EVERY_WRITE,
+                () -> {});
     }
 
     private void announce(long second, String id, FencedLog owner) {
@@ -279,31 +286,32 @@ class CassandraReadersTest {
         index.add(IndexEntry.announcement(second, type + "|" + id, 1, 1, epoch)).join();
     }
 
-    private EncodedEvent event(String id, String payload) {
+    private SerializedEvent event(String id, String payload) {
         PersistentRepr event =
                 PersistentRepr.apply(payload, 1, type + "|" + id, "", false, ActorRef.noSender(), "writer");
-        return new EncodedEvent(event, Encoded.of(SerializationExtension.get(system), payload), Encoded.ABSENT);
+        return new SerializedEvent(
+                event, SerializedValue.serialize(SerializationExtension.get(system), payload), SerializedValue.ABSENT);
     }
 
     private static long now() {
         return Instant.now().getEpochSecond();
     }
 
-    private static Clock ahead(Duration skew) {
-        return new Clock() {
+    private static AsyncClock ahead(Duration skew) {
+        return new AsyncClock() {
             @Override
             public long millis() {
-                return Clock.SYSTEM.millis() + skew.toMillis();
+                return AsyncClock.SYSTEM.millis() + skew.toMillis();
             }
 
             @Override
             public long nanos() {
-                return Clock.SYSTEM.nanos();
+                return AsyncClock.SYSTEM.nanos();
             }
 
             @Override
-            public CompletableFuture<Boolean> after(Duration delay) {
-                return Clock.SYSTEM.after(delay);
+            public CompletableFuture<Boolean> completeAfter(Duration delay) {
+                return AsyncClock.SYSTEM.completeAfter(delay);
             }
         };
     }

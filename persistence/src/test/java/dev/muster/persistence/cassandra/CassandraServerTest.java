@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.cassandra.BuildServer;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CassandraServerTest {
     @Test
-    void a_server_does_not_start_where_another_one_listens(@TempDir Path folder) throws IOException {
+    void a_server_does_not_start_on_a_port_that_is_in_use(@TempDir Path folder) throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int port = other.getLocalPort();
 
@@ -31,14 +31,14 @@ class CassandraServerTest {
     }
 
     @Test
-    void a_build_has_one_server() throws IOException, InterruptedException {
-        BuildServer server = TestCassandra.server();
+    void a_build_shares_one_server() throws IOException, InterruptedException {
+        SharedCassandraServer server = TestCassandra.server();
 
-        assertThat(BuildServer.find()).isEqualTo(server);
+        assertThat(SharedCassandraServer.findOrStart()).isEqualTo(server);
     }
 
     @Test
-    void a_server_ends_when_the_process_is_killed_that_it_was_started_for() throws IOException, InterruptedException {
+    void a_server_exits_when_its_owner_process_is_killed() throws IOException, InterruptedException {
         Process keeper = java(CassandraDaemon.class.getName());
         Process server = java("dev.muster.cassandra.CassandraMain", Long.toString(keeper.pid()));
         assertThat(server.inputReader(UTF_8).readLine()).isEqualTo("running");

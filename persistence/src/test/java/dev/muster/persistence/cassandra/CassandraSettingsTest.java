@@ -18,7 +18,7 @@ class CassandraSettingsTest {
                     """).withFallback(ConfigFactory.defaultReference());
 
     @Test
-    void the_defaults_are_those_of_the_documentation() {
+    void the_defaults_match_the_documentation() {
         assertThat(CassandraSettings.from(USABLE))
                 .isEqualTo(new CassandraSettings(
                         "muster",
@@ -28,11 +28,11 @@ class CassandraSettingsTest {
     }
 
     @Test
-    void reads_may_take_longer_than_the_servers_time_out_and_are_otherwise_as_all_requests() {
+    void the_reads_profile_has_a_longer_timeout_and_inherits_all_other_settings() {
         Config local = ConfigFactory.parseString(
                 "datastax-java-driver.profiles.muster.basic.request.consistency = LOCAL_QUORUM");
 
-        Config reads = DriverSettings.of(local.withFallback(USABLE).getConfig(DriverSettings.ROOT))
+        Config reads = DriverSettings.effectiveConfig(local.withFallback(USABLE).getConfig(DriverSettings.ROOT))
                 .getConfig("profiles.muster-reads.basic.request");
 
         assertThat(reads.getDuration("timeout")).isGreaterThan(Duration.ofSeconds(5));
@@ -51,7 +51,7 @@ class CassandraSettingsTest {
                 "muster.persistence.cassandra.schema = created, datastax-java-driver.basic.contact-points = [\"10.0.0.5:9042\"] |"
                         + " muster.persistence.cassandra.schema must be required unless all of"
                         + " datastax-java-driver.basic.contact-points are loopback addresses, because tables that a node creates"
-                        + " have one copy only, was created",
+                        + " have only one replica, was created",
                 "datastax-java-driver.basic.contact-points = [] | datastax-java-driver.basic.contact-points must name at least"
                         + " one server as \"host:port\", was empty",
                 "datastax-java-driver.basic.contact-points = [here] | datastax-java-driver.basic.contact-points must be"
@@ -71,7 +71,7 @@ class CassandraSettingsTest {
                         + " datastax-java-driver.profiles.muster-reads.basic.request.consistency must be one of [ALL,"
                         + " EACH_QUORUM, LOCAL_QUORUM, QUORUM], as anything less would lose acknowledged writes, was \"ONE\""
             })
-    void a_value_out_of_range_is_refused_with_key_range_and_value(String line, String sentence) {
+    void a_value_out_of_range_is_rejected_with_key_range_and_value(String line, String sentence) {
         Config config = ConfigFactory.parseString(line).withFallback(USABLE);
 
         assertThatThrownBy(() -> CassandraSettings.from(config))

@@ -11,7 +11,7 @@ class CassandraStoreTest {
     private static final Config REFERENCE = ConfigFactory.load();
 
     @Test
-    void a_keyspace_keeps_its_identity_and_differs_from_others() {
+    void a_keyspace_has_a_stable_and_unique_identity() {
         Config here = TestCassandra.keyspace("here").withFallback(REFERENCE);
         Config there = TestCassandra.keyspace("there").withFallback(REFERENCE);
 
@@ -22,7 +22,7 @@ class CassandraStoreTest {
     }
 
     @Test
-    void a_store_without_tables_is_refused_with_the_command_that_makes_them() {
+    void missing_tables_are_reported_with_the_command_that_creates_them() {
         Config config = ConfigFactory.parseString(
                         "muster.persistence.cassandra { schema = required, keyspace = missing }")
                 .withFallback(TestCassandra.keyspace("here"))
@@ -34,7 +34,7 @@ class CassandraStoreTest {
     }
 
     @Test
-    void a_data_centre_that_does_not_exist_is_refused_with_those_that_do() {
+    void an_unknown_data_center_is_rejected_with_a_list_of_the_existing_ones() {
         Config config = ConfigFactory.parseString(
                         "datastax-java-driver.basic.load-balancing-policy.local-datacenter = elsewhere")
                 .withFallback(TestCassandra.keyspace("here"))
@@ -42,7 +42,6 @@ class CassandraStoreTest {
 
         assertThatThrownBy(() -> CassandraStore.check(config))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageEndingWith(
-                        "must be one of the data centres that Cassandra has, [datacenter1], was elsewhere");
+                .hasMessageEndingWith("must be one of Cassandra's data centers, [datacenter1], was elsewhere");
     }
 }

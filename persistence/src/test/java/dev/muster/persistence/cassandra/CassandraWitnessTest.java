@@ -28,10 +28,10 @@ class CassandraWitnessTest extends WitnessContract {
     }
 
     @Test
-    void tables_of_an_earlier_release_have_no_place_for_the_record() {
+    void a_keyspace_of_an_earlier_release_stores_no_cluster_record() {
         Config config = TestCassandra.keyspace("earlier").withFallback(ConfigFactory.load());
         try (CqlSession session =
-                Sessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
+                DriverSessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
             session.execute(SimpleStatement.newInstance("DROP TABLE IF EXISTS earlier.cluster_record")
                     .setTimeout(Duration.ofMinutes(1)));
         }

@@ -11,7 +11,7 @@ import com.datastax.oss.driver.api.core.servererrors.WriteType;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.cassandra.CassandraServer;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,9 +30,9 @@ class ContendedWriteTest {
     @Test
     void a_conditional_write_that_times_out_on_the_server_fails_no_other_request(@TempDir Path folder)
             throws Exception {
-        CassandraServer.obstacle().ifPresent(Assumptions::abort);
-        try (CassandraServer server = CassandraServer.startWith("cas_contention_timeout: 10ms\n", folder);
-                CqlSession session = Sessions.open(driverOf(server)).join()) {
+        CassandraServer.findJavaIncompatibility().ifPresent(Assumptions::abort);
+        try (CassandraServer server = CassandraServer.startWithSettings("cas_contention_timeout: 10ms\n", folder);
+                CqlSession session = DriverSessions.open(driverOf(server)).join()) {
             session.execute(
                     patient(
                             "CREATE KEYSPACE contended WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"));
@@ -60,7 +60,7 @@ class ContendedWriteTest {
                 .map(cql -> session.executeAsync(patient(cql))
                         .toCompletableFuture()
                         .thenApply(rows -> List.<Throwable>of())
-                        .exceptionally(failure -> errorsIn(Stages.cause(failure))))
+                        .exceptionally(failure -> errorsIn(PluginFutures.unwrap(failure))))
                 .toList();
         return requests.stream().flatMap(request -> request.join().stream()).toList();
     }

@@ -2,9 +2,9 @@ package dev.muster.persistence.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.persistence.cassandra.FencedLog.Fencing;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.EncodedEvent;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** An id that is erased again and again: what that costs, and that no row stays behind. */
 class ErasedLivesTest {
     private static final long PARTITION_EVENTS = 10_000;
-    private static final long SPAN = Erasure.LIFE_SPAN;
+    private static final long SPAN = Erasure.GENERATION_SPAN;
 
     private final SimulatedPartitions partitions = new SimulatedPartitions(new Random(1), 0);
-    private Fencing fencing = Fencing.EVERY_WRITE;
+    private FencingMode fencingMode = FencingMode.EVERY_WRITE;
 
     @ParameterizedTest
     @CsvSource({"1, 6", "30, 12", "1000, 22"})
@@ -32,7 +32,7 @@ class ErasedLivesTest {
 
         FencedLog log = recovered();
 
-        assertThat(log.tail().highest()).isEqualTo(erasures * SPAN + 1);
+        assertThat(log.tail().highestSequenceNr()).isEqualTo(erasures * SPAN + 1);
         assertThat(partitions.requests() - before).isLessThanOrEqualTo(maxRequests);
     }
 
@@ -41,7 +41,7 @@ class ErasedLivesTest {
         liveAndErase(1000);
         int before = partitions.requests();
 
-        long deletedTo = result(newLog().deletedTo(1));
+        long deletedTo = result(newLog().readDeletedTo(1));
 
         assertThat(deletedTo).isEqualTo(1000 * SPAN);
         assertThat(partitions.requests() - before).isLessThanOrEqualTo(22);
@@ -62,9 +62,9 @@ class ErasedLivesTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Fencing.class)
-    void the_next_erasure_removes_the_rows_of_interrupted_ones(Fencing mode) {
-        fencing = mode;
+    @EnumSource(FencingMode.class)
+    void the_next_erasure_removes_the_rows_of_interrupted_ones(FencingMode mode) {
+        fencingMode = mode;
         FencedLog first = recovered();
         write(first, 1);
         partitions.failErasing(true);
@@ -79,7 +79,7 @@ class ErasedLivesTest {
     }
 
     @Test
-    void a_life_that_is_longer_than_the_span_is_recovered_and_erased_whole() {
+    void a_generation_longer_than_the_span_is_recovered_and_erased_completely() {
         liveAndErase(3);
         FencedLog log = recovered();
         for (int i = 0; i < 500; i++) {
@@ -87,7 +87,7 @@ class ErasedLivesTest {
         }
         result(log.delete(3 * SPAN + 20_000));
         FencedLog next = recovered();
-        assertThat(next.tail().highest()).isEqualTo(log.tail().highest());
+        assertThat(next.tail().highestSequenceNr()).isEqualTo(log.tail().highestSequenceNr());
 
         result(erase(next));
 
@@ -103,24 +103,24 @@ class ErasedLivesTest {
     }
 
     private static CompletableFuture<Boolean> erase(FencedLog log) {
-        return log.delete((log.tail().highest() / SPAN + 1) * SPAN);
+        return log.delete((log.tail().highestSequenceNr() / SPAN + 1) * SPAN);
     }
 
     /** Writes one event, whose number is {@code step} above the highest. */
     private void write(FencedLog log, long step) {
         PersistentRepr event = PersistentRepr.apply(
-                "event", log.tail().highest() + step, "a", "", false, ActorRef.noSender(), "writer");
-        result(log.write(List.of(new EncodedEvent(event, Encoded.ABSENT, Encoded.ABSENT))));
+                "event", log.tail().highestSequenceNr() + step, "a", "", false, ActorRef.noSender(), "writer");
+        result(log.write(List.of(new SerializedEvent(event, SerializedValue.ABSENT, SerializedValue.ABSENT))));
     }
 
     private FencedLog recovered() {
         FencedLog log = newLog();
-        result(log.takeFence(0));
+        result(log.acquireFence(0));
         return log;
     }
 
     private FencedLog newLog() {
-        return new FencedLog("a", partitions, PARTITION_EVENTS, fencing, () -> {});
+        return new FencedLog("a", partitions, PARTITION_EVENTS, fencingMode, () -> {});
     }
 
     private <T> T result(CompletableFuture<T> operation) {

@@ -2,13 +2,13 @@ package dev.muster.persistence.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.persistence.cassandra.FencedLog.Fencing;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.FencedLog.Head;
-import dev.muster.persistence.cassandra.Partitions.Change;
-import dev.muster.persistence.cassandra.Partitions.Place;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.EncodedEvent;
+import dev.muster.persistence.cassandra.PartitionStore.HeadUpdate;
+import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.plugin.LostWritesException;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -25,28 +25,29 @@ class FencedLogRecoveryTest {
 
     @Test
     void unfenced_events_are_found_after_the_type_has_switched_to_fenced_writes() {
-        write(recover(Fencing.AT_RECOVERY), 5);
+        write(recover(FencingMode.AT_RECOVERY), 5);
 
-        assertThat(recover(Fencing.EVERY_WRITE).tail().highest()).isEqualTo(5);
+        assertThat(recover(FencingMode.EVERY_WRITE).tail().highestSequenceNr()).isEqualTo(5);
     }
 
     @Test
     void a_loss_at_the_end_of_a_full_partition_fails_the_next_write() {
-        FencedLog owner = recover(Fencing.EVERY_WRITE);
+        FencedLog owner = recover(FencingMode.EVERY_WRITE);
         write(owner, PARTITION_EVENTS);
         Head full = owner.tail().head();
-        run(partitions.change(new Change(new Place("a", 0), full, full.upTo(8), List.of())))
+        run(partitions.compareAndSet(
+                        new HeadUpdate(new PartitionKey("a", 0), full, full.withHighestSequenceNr(8), List.of())))
                 .join();
 
         CompletableFuture<Boolean> next = run(owner.write(List.of(event(PARTITION_EVENTS + 1))));
 
         assertThat(next).failsWithin(Duration.ZERO).withThrowableThat().withCauseInstanceOf(LostWritesException.class);
-        assertThat(recover(Fencing.EVERY_WRITE).tail().highest()).isEqualTo(PARTITION_EVENTS);
+        assertThat(recover(FencingMode.EVERY_WRITE).tail().highestSequenceNr()).isEqualTo(PARTITION_EVENTS);
     }
 
-    private FencedLog recover(Fencing fencing) {
-        FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS, fencing, () -> {});
-        run(log.takeFence(1)).join();
+    private FencedLog recover(FencingMode fencingMode) {
+        FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS, fencingMode, () -> {});
+        run(log.acquireFence(1)).join();
         return log;
     }
 
@@ -63,8 +64,8 @@ class FencedLogRecoveryTest {
         return operation;
     }
 
-    private static EncodedEvent event(long sequenceNr) {
+    private static SerializedEvent event(long sequenceNr) {
         PersistentRepr event = PersistentRepr.apply("event", sequenceNr, "a", "", false, ActorRef.noSender(), "writer");
-        return new EncodedEvent(event, Encoded.ABSENT, Encoded.ABSENT);
+        return new SerializedEvent(event, SerializedValue.ABSENT, SerializedValue.ABSENT);
     }
 }

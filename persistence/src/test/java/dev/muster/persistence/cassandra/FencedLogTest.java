@@ -3,11 +3,11 @@ package dev.muster.persistence.cassandra;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.persistence.FencedException;
-import dev.muster.persistence.cassandra.FencedLog.Fencing;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.SimulatedPartitions.Entry;
-import dev.muster.persistence.plugin.Encoded;
-import dev.muster.persistence.plugin.EncodedEvent;
-import dev.muster.persistence.plugin.Stages;
+import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.plugin.SerializedValue;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,7 +25,7 @@ class FencedLogTest {
     private static final int LIFE_SPAN = 8;
 
     @Test
-    void whatever_was_acknowledged_is_stored_once_and_what_an_owner_saw_is_how_the_story_began() {
+    void acknowledged_events_are_stored_once_and_every_owner_sees_a_prefix_of_the_history() {
         int acknowledged = 0;
         int refused = 0;
         for (int seed = 0; seed < SEEDS; seed++) {
@@ -40,7 +40,7 @@ class FencedLogTest {
     }
 
     @Test
-    void owners_that_compare_only_at_recovery_find_what_was_acknowledged_before_them_though_it_is_erased() {
+    void unfenced_owners_recover_the_highest_acknowledged_number_even_after_erasure() {
         for (int seed = 0; seed < SEEDS; seed++) {
             Succession succession = new Succession(seed);
             for (int owner = 0; owner < 5; owner++) {
@@ -64,14 +64,14 @@ class FencedLogTest {
         }
 
         void next() {
-            FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS, Fencing.AT_RECOVERY, () -> {});
-            if (!succeeds(log.takeFence(snapshot))) {
+            FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS, FencingMode.AT_RECOVERY, () -> {});
+            if (!succeeds(log.acquireFence(snapshot))) {
                 return;
             }
-            assertThat(log.tail().highest())
+            assertThat(log.tail().highestSequenceNr())
                     .as("seed %d: the highest sequence number", seed)
                     .isGreaterThanOrEqualTo(highest);
-            highest = log.tail().highest();
+            highest = log.tail().highestSequenceNr();
             for (int writes = random.nextInt(8); writes > 0; writes--) {
                 if (!succeeds(log.write(List.of(Owner.event(highest + 1, highest + 1))))) {
                     return;
@@ -82,7 +82,7 @@ class FencedLogTest {
                     if (!succeeds(log.delete(snapshot))) {
                         return;
                     }
-                    CompletableFuture<Long> deletedTo = log.deletedTo(1);
+                    CompletableFuture<Long> deletedTo = log.readDeletedTo(1);
                     assertThat(succeeds(deletedTo)).isTrue();
                     assertThat(deletedTo)
                             .as("seed %d: how far a reader misses events", seed)
@@ -164,7 +164,7 @@ class FencedLogTest {
         Owner(Run run) {
             this.run = run;
             this.log = new FencedLog(
-                    "a", run.partitions, PARTITION_EVENTS, LIFE_SPAN, Fencing.EVERY_WRITE, () -> {}, loss -> {
+                    "a", run.partitions, PARTITION_EVENTS, LIFE_SPAN, FencingMode.EVERY_WRITE, () -> {}, loss -> {
                         run.losses.add(loss.getMessage());
                         return false;
                     });
@@ -172,12 +172,12 @@ class FencedLogTest {
 
         void recover() {
             long from = 1L + run.random.nextInt(seen.size() + 1);
-            var unused = log.takeFence(from)
-                    .thenCompose(highest -> log.partitionWith(1))
+            var unused = log.acquireFence(from)
+                    .thenCompose(highest -> log.findPartitionNumber(1))
                     .whenComplete((first, failure) -> {
                         if (failure == null) {
                             isRecovered = true;
-                            seen = run.partitions.events(first, log.tail().number()).stream()
+                            seen = run.partitions.events(first, log.tail().partitionNr()).stream()
                                     .map(Entry::payload)
                                     .toList();
                             write();
@@ -193,8 +193,8 @@ class FencedLogTest {
                 return;
             }
             writesLeft--;
-            long first = log.tail().highest() + 1 + run.random.nextInt(2);
-            List<EncodedEvent> events = new ArrayList<>();
+            long first = log.tail().highestSequenceNr() + 1 + run.random.nextInt(2);
+            List<SerializedEvent> events = new ArrayList<>();
             List<Object> payloads = new ArrayList<>();
             for (int i = 0; i <= run.random.nextInt(5); i++) {
                 Object payload = run.written++;
@@ -209,7 +209,7 @@ class FencedLogTest {
                     seen = all;
                     run.partitions.later(run.random.nextInt(4) == 0 ? this::delete : this::write);
                 } else {
-                    if (Stages.cause(failure) instanceof FencedException) {
+                    if (PluginFutures.unwrap(failure) instanceof FencedException) {
                         run.refused.addAll(payloads);
                     }
                     run.partitions.later(this::recover);
@@ -219,7 +219,7 @@ class FencedLogTest {
 
         private void delete() {
             boolean endsLife = run.random.nextInt(4) == 0;
-            long highest = log.tail().highest();
+            long highest = log.tail().highestSequenceNr();
             long anyNumber = 1 + run.random.nextLong(highest) + (endsLife ? highest : 0);
             long to = run.random.nextBoolean() ? anyNumber : (highest / LIFE_SPAN + 1) * LIFE_SPAN;
             var unused = log.delete(to).whenComplete((deleted, failure) -> {
@@ -230,10 +230,10 @@ class FencedLogTest {
             });
         }
 
-        private static EncodedEvent event(long sequenceNr, Object payload) {
+        private static SerializedEvent event(long sequenceNr, Object payload) {
             PersistentRepr event =
                     PersistentRepr.apply(payload, sequenceNr, "a", "", false, ActorRef.noSender(), "writer");
-            return new EncodedEvent(event, Encoded.ABSENT, Encoded.ABSENT);
+            return new SerializedEvent(event, SerializedValue.ABSENT, SerializedValue.ABSENT);
         }
     }
 }

@@ -24,7 +24,7 @@ class SchemaCommandTest {
     private static final Duration SOON = Duration.ofMinutes(1);
 
     @Test
-    void the_tables_are_shown_with_their_keyspace_and_copies_without_a_server() {
+    void print_shows_the_schema_with_keyspace_and_replication_without_a_server() {
         String script = run("--print", "--keyspace", "shop", "--datacenter", "dc1", "--copies", "5");
 
         assertThat(script)
@@ -35,7 +35,7 @@ class SchemaCommandTest {
     }
 
     @Test
-    void tables_that_were_made_serve_a_node_and_are_not_made_twice() {
+    void apply_creates_usable_tables_and_is_idempotent() {
         String server = TestCassandra.server().address();
 
         String first = run("--apply", "--servers", server, "--keyspace", "applied", "--copies", "1");
@@ -50,12 +50,12 @@ class SchemaCommandTest {
     }
 
     @Test
-    void a_node_that_runs_on_tables_of_an_earlier_release_finds_the_one_that_is_added() {
+    void a_running_node_finds_a_table_that_is_added_to_an_older_schema() {
         String server = TestCassandra.server().address();
         run("--apply", "--servers", server, "--keyspace", "extended", "--copies", "1");
         Config config = TestCassandra.keyspace("extended").withFallback(ConfigFactory.load());
         try (CqlSession session =
-                Sessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
+                DriverSessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
             session.execute(SimpleStatement.newInstance("DROP TABLE extended.cluster_record")
                     .setTimeout(SOON));
         }
@@ -87,7 +87,7 @@ class SchemaCommandTest {
     }
 
     @Test
-    void more_copies_than_servers_are_refused() {
+    void more_copies_than_servers_are_rejected() {
         String server = TestCassandra.server().address();
 
         assertThatThrownBy(() -> run("--apply", "--servers", server, "--keyspace", "too_many"))
@@ -96,15 +96,15 @@ class SchemaCommandTest {
     }
 
     @Test
-    void a_server_whose_name_is_unknown_is_not_looked_for_on_this_machine() {
+    void an_unresolvable_server_does_not_fall_back_to_localhost() {
         assertThatThrownBy(() -> run("--apply", "--servers", "typo.invalid:9042"))
                 .isInstanceOf(IllegalStateException.class)
                 .hasStackTraceContaining("UnknownHostException")
-                .hasMessageStartingWith("No Cassandra answers at [typo.invalid:9042]");
+                .hasMessageStartingWith("No Cassandra server responds at [typo.invalid:9042]");
     }
 
     @Test
-    void a_file_of_settings_that_is_missing_is_not_passed_over() {
+    void a_missing_config_file_is_an_error() {
         assertThatThrownBy(() -> run("--print", "--config", "missing.conf"))
                 .isInstanceOf(ConfigException.IO.class)
                 .hasMessageStartingWith("missing.conf");
@@ -123,7 +123,7 @@ class SchemaCommandTest {
                 "--keyspace shop | usage: muster ctl schema",
                 "--print --servers here | datastax-java-driver.basic.contact-points must be"
             })
-    void nonsense_is_refused_with_its_reason(String line, String reason) {
+    void invalid_arguments_are_rejected_with_the_reason(String line, String reason) {
         assertThatThrownBy(() -> run(line.split(" ", -1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(reason);

@@ -23,7 +23,7 @@ class ServerOptionsTest {
     @Test
     void an_option_overrides_a_variable() {
         ServerOptions options = new ServerOptions();
-        options.servers("127.0.0.3:9042");
+        options.setServers("127.0.0.3:9042");
 
         assertThat(options.config(ENVIRONMENT).getStringList(DriverSettings.CONTACT_POINTS))
                 .containsExactly("127.0.0.3:9042");

@@ -53,7 +53,7 @@ class ServerOutageTest {
 
     @BeforeAll
     static void startRing() throws Exception {
-        CassandraServer.obstacle().ifPresent(Assumptions::abort);
+        CassandraServer.findJavaIncompatibility().ifPresent(Assumptions::abort);
         ring = CassandraRing.start(folder, CassandraRing.Options.of(3));
         SchemaCommand.run(List.of("--apply", "--servers", String.join(",", ring.addresses()), "--keyspace", KEYSPACE));
         // The first requests to a new server are too slow for the default timeouts.
@@ -72,7 +72,7 @@ class ServerOutageTest {
     @BeforeEach
     void connect() {
         system = ActorSystem.create("muster", config());
-        CassandraSession.of(system).store().join();
+        CassandraSession.of(system).storeIdentity().join();
     }
 
     @AfterEach
@@ -120,7 +120,8 @@ class ServerOutageTest {
     void a_node_starts_while_one_of_its_contact_points_is_frozen() throws Exception {
         Config allServers =
                 config().withValue(DriverSettings.CONTACT_POINTS, ConfigValueFactory.fromIterable(ring.addresses()));
-        String identity = CassandraSession.of(system).store().join().identity().toString();
+        String identity =
+                CassandraSession.of(system).storeIdentity().join().identity().toString();
 
         ring.server(1).freeze();
         try {
@@ -150,12 +151,12 @@ class ServerOutageTest {
     @Test
     void creating_tables_reports_a_server_that_has_not_received_them() throws Exception {
         try (CqlSession session =
-                Sessions.open(config().getConfig(DriverSettings.ROOT)).join()) {
+                DriverSessions.open(config().getConfig(DriverSettings.ROOT)).join()) {
             String replication = "{'class': 'SimpleStrategy', 'replication_factor': 3}";
 
             ring.server(2).freeze();
             try {
-                assertThat(Tables.create(session, "lagging", replication))
+                assertThat(CassandraSchema.create(session, "lagging", replication))
                         .succeedsWithin(PATIENCE)
                         .isEqualTo(false);
             } finally {
@@ -164,7 +165,8 @@ class ServerOutageTest {
 
             await().atMost(PATIENCE)
                     .ignoreExceptions()
-                    .until(() -> Tables.create(session, "lagging", replication).join());
+                    .until(() -> CassandraSchema.create(session, "lagging", replication)
+                            .join());
         }
     }
 

@@ -2,7 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
-import dev.muster.persistence.plugin.EncodedEvent;
+import dev.muster.persistence.plugin.SerializedEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator;
  * cut short: its writer hears nothing, and it is made at once, much later or never, whenever the comparison still holds. One that was made
  * and cut short shows to some plain reads and not to others, until the next conditional request to the partition completes it.
  */
-final class SimulatedPartitions implements Partitions {
+final class SimulatedPartitions implements PartitionStore {
     private final RandomGenerator random;
     private final int cutShortPercent;
     private final List<Runnable> pending = new ArrayList<>();
@@ -86,37 +86,37 @@ final class SimulatedPartitions implements Partitions {
     }
 
     @Override
-    public CompletableFuture<Head> read(Place place) {
-        return eventually(() -> plain(at(place)).head());
+    public CompletableFuture<Head> readHead(PartitionKey partition) {
+        return eventually(() -> plain(at(partition)).head());
     }
 
     @Override
-    public CompletableFuture<Head> settle(Place place) {
-        return eventually(() -> completed(at(place)).head());
+    public CompletableFuture<Head> readHeadSerially(PartitionKey partition) {
+        return eventually(() -> completed(at(partition)).head());
     }
 
     @Override
-    public CompletableFuture<Changed> change(Change change) {
+    public CompletableFuture<UpdateResult> compareAndSet(HeadUpdate update) {
         if (random.nextInt(100) >= cutShortPercent) {
             return eventually(() -> {
-                boolean isMade = make(change);
-                Head now = completed(at(change.place())).head();
-                return isMade ? Changed.made(change) : Changed.refused(now);
+                boolean isMade = make(update);
+                Head now = completed(at(update.partition())).head();
+                return isMade ? UpdateResult.applied(update) : UpdateResult.rejected(now);
             });
         }
         if (random.nextInt(3) > 0) {
-            later(() -> delay(() -> make(change)));
+            later(() -> delay(() -> make(update)));
         }
-        CompletableFuture<Changed> unheard = new CompletableFuture<>();
-        later(() -> delay(() -> unheard.complete(
-                Changed.unclear(new UnknownOutcomeException("a change", new IllegalStateException("cut short"))))));
+        CompletableFuture<UpdateResult> unheard = new CompletableFuture<>();
+        later(() -> delay(() -> unheard.complete(UpdateResult.unknownOutcome(
+                new UnknownOutcomeException("a change", new IllegalStateException("cut short"))))));
         return unheard;
     }
 
     @Override
-    public CompletableFuture<Boolean> add(Place place, long epoch, List<EncodedEvent> events) {
+    public CompletableFuture<Boolean> insertUnfenced(PartitionKey partition, long epoch, List<SerializedEvent> events) {
         return eventually(() -> {
-            Stored stored = at(place);
+            Stored stored = at(partition);
             stored.made = new State(stored.made.head(), with(stored.made.entries(), epoch, events));
             completed(stored);
             return true;
@@ -124,27 +124,27 @@ final class SimulatedPartitions implements Partitions {
     }
 
     @Override
-    public CompletableFuture<Boolean> holds(Place place, long sequenceNr, long epoch) {
-        return eventually(() -> completed(at(place)).entries().stream()
+    public CompletableFuture<Boolean> containsEvent(PartitionKey partition, long sequenceNr, long epoch) {
+        return eventually(() -> completed(at(partition)).entries().stream()
                 .anyMatch(entry -> entry.sequenceNr() == sequenceNr && entry.epoch() == epoch));
     }
 
     @Override
-    public CompletableFuture<Long> lastEvent(Place place) {
-        return eventually(() -> plain(at(place)).entries().stream()
+    public CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition) {
+        return eventually(() -> plain(at(partition)).entries().stream()
                 .mapToLong(Entry::sequenceNr)
-                .filter(sequenceNr -> sequenceNr > at(place).erasedTo)
+                .filter(sequenceNr -> sequenceNr > at(partition).erasedTo)
                 .max()
                 .orElse(0));
     }
 
     @Override
-    public CompletableFuture<Boolean> erase(Place place, long toSequenceNr) {
+    public CompletableFuture<Boolean> deleteRows(PartitionKey partition, long toSequenceNr) {
         if (isErasingFailing) {
             return CompletableFuture.failedFuture(new IllegalStateException("unavailable"));
         }
         return eventually(() -> {
-            Stored stored = at(place);
+            Stored stored = at(partition);
             stored.erasedTo = Math.max(stored.erasedTo, toSequenceNr);
             return true;
         });
@@ -168,14 +168,14 @@ final class SimulatedPartitions implements Partitions {
         return answer;
     }
 
-    private boolean make(Change change) {
-        Stored stored = at(change.place());
+    private boolean make(HeadUpdate update) {
+        Stored stored = at(update.partition());
         completed(stored);
-        if (!stored.made.head().equals(change.before())) {
+        if (!stored.made.head().equals(update.before())) {
             return false;
         }
         stored.made = new State(
-                change.after(), with(stored.made.entries(), change.after().epoch(), change.events()));
+                update.after(), with(stored.made.entries(), update.after().epoch(), update.events()));
         return true;
     }
 
@@ -188,11 +188,11 @@ final class SimulatedPartitions implements Partitions {
         return stored.made;
     }
 
-    private Stored at(Place place) {
-        return partitions.computeIfAbsent(place.number(), number -> new Stored());
+    private Stored at(PartitionKey partition) {
+        return partitions.computeIfAbsent(partition.partitionNr(), number -> new Stored());
     }
 
-    private static List<Entry> with(List<Entry> entries, long epoch, List<EncodedEvent> events) {
+    private static List<Entry> with(List<Entry> entries, long epoch, List<SerializedEvent> events) {
         List<Entry> all = new ArrayList<>(entries);
         events.forEach(event ->
                 all.add(new Entry(event.sequenceNr(), epoch, event.event().payload())));

@@ -6,8 +6,8 @@ import com.datastax.oss.driver.api.core.CqlSession;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
-import dev.muster.cassandra.BuildServer;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -24,8 +24,8 @@ public final class TestCassandra {
     private TestCassandra() {}
 
     /** The server; where none can run, the test is aborted with the reason. */
-    public static BuildServer server() {
-        CassandraServer.obstacle().ifPresent(reason -> {
+    public static SharedCassandraServer server() {
+        CassandraServer.findJavaIncompatibility().ifPresent(reason -> {
             throw new TestAbortedException(reason);
         });
         return Holder.SERVER;
@@ -43,7 +43,7 @@ public final class TestCassandra {
         Config config = keyspace(name);
         Config driver = config.withFallback(ConfigFactory.load()).getConfig(DriverSettings.ROOT);
         prepare(name + ", small partitions", () -> {
-            try (CqlSession session = Sessions.open(driver).join()) {
+            try (CqlSession session = DriverSessions.open(driver).join()) {
                 session.execute("UPDATE " + name + ".store SET partition_events = 2 WHERE name = 'muster'");
             }
         });
@@ -77,11 +77,11 @@ public final class TestCassandra {
     }
 
     private static final class Holder {
-        static final BuildServer SERVER = start();
+        static final SharedCassandraServer SERVER = start();
 
-        private static BuildServer start() {
+        private static SharedCassandraServer start() {
             try {
-                return BuildServer.find();
+                return SharedCassandraServer.findOrStart();
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);
             } catch (InterruptedException interrupted) {

@@ -32,12 +32,12 @@ class ClusterCommandTest {
     Path folder;
 
     private SqliteWitness witness;
-    private LostMembers members;
+    private LostMemberRemover members;
 
     @BeforeEach
     void record() {
         witness = new SqliteWitness(SqliteSettings.of(folder.resolve("journal.db")), "shop");
-        members = new LostMembers(witness, Duration.ofMillis(1));
+        members = new LostMemberRemover(witness, Duration.ofMillis(1));
         replace(ClusterRecord.NONE.next(0xabc, new TreeSet<>(List.of(STAYS, LOST)), List.of()));
     }
 
@@ -51,47 +51,47 @@ class ClusterCommandTest {
     }
 
     @Test
-    void a_record_is_shown() throws Exception {
+    void show_prints_the_record() throws Exception {
         assertThat(run("show", "shop"))
-                .isEqualTo("In the cluster shop (abc) 2 members count: 127.0.0.1:1, 127.0.0.1:2.");
+                .isEqualTo("The cluster shop (abc) has 2 voting members: 127.0.0.1:1, 127.0.0.1:2.");
     }
 
     @Test
-    void nothing_is_done_before_it_is_confirmed_that_the_others_are_stopped() {
+    void without_changes_nothing_unless_confirmed() {
         assertThatThrownBy(() -> run("without", "shop", "127.0.0.1:2"))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageStartingWith("nothing was done. With --they-are-stopped, the cluster shop goes on with"
-                        + " [127.0.0.1:1], and without [127.0.0.1:2]");
+                .hasMessageStartingWith("nothing was changed. With --they-are-stopped, the cluster shop continues with "
+                        + "[127.0.0.1:1] and without [127.0.0.1:2]");
 
-        assertThat(members.record().voters()).containsExactly(STAYS, LOST);
+        assertThat(members.readRecord().voters()).containsExactly(STAYS, LOST);
     }
 
     @Test
-    void who_is_lost_counts_no_more_and_never_again() throws Exception {
-        ClusterRecord next = members.goOnWithout(List.of("127.0.0.1:2"));
+    void a_lost_member_is_removed_permanently() throws Exception {
+        ClusterRecord next = members.removeMembers(List.of("127.0.0.1:2"));
 
         assertThat(next.voters()).containsExactly(STAYS);
         assertThat(next.out()).containsExactly(LOST);
-        assertThat(members.record()).isEqualTo(next);
+        assertThat(members.readRecord()).isEqualTo(next);
     }
 
     @Test
-    void a_member_that_answers_is_not_lost() throws IOException {
+    void a_member_that_accepts_connections_is_not_removed() throws IOException {
         try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             NodeId alive = new NodeId("127.0.0.1", port.getLocalPort(), 13);
-            replace(members.record().next(0xabc, new TreeSet<>(List.of(STAYS, alive)), List.of()));
+            replace(members.readRecord().next(0xabc, new TreeSet<>(List.of(STAYS, alive)), List.of()));
 
-            assertThatThrownBy(() -> members.goOnWithout(List.of(alive.address())))
+            assertThatThrownBy(() -> members.removeMembers(List.of(alive.address())))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessage(alive.address() + " answers, so it is not lost; stop it first");
+                    .hasMessage(alive.address() + "  accepts connections, so it is not lost; stop it first");
         }
     }
 
     @Test
-    void a_cluster_that_goes_on_by_itself_is_left_alone() {
-        ClusterRecord seen = members.record();
+    void the_removal_is_aborted_if_the_record_changes_during_the_wait() {
+        ClusterRecord seen = members.readRecord();
         replace(seen.next(0xabc, new TreeSet<>(List.of(LOST)), List.of(STAYS)));
-        LostMembers late = new LostMembers(
+        LostMemberRemover late = new LostMemberRemover(
                 new Witness() {
                     @Override
                     public CompletionStage<ClusterRecord> read() {
@@ -105,19 +105,20 @@ class ClusterCommandTest {
                 },
                 Duration.ofMillis(1));
 
-        assertThatThrownBy(() -> late.goOnWithout(List.of("127.0.0.1:2")))
+        assertThatThrownBy(() -> late.removeMembers(List.of("127.0.0.1:2")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageStartingWith("the record has changed meanwhile");
+                .hasMessageStartingWith("the record changed during the wait");
     }
 
     @Test
-    void mistakes_are_named() {
+    void invalid_arguments_are_reported_specifically() {
         assertThatThrownBy(() -> run("without", "shop", "127.0.0.1:9", "--they-are-stopped"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("no member is recorded at '127.0.0.1:9'; recorded are [127.0.0.1:1, 127.0.0.1:2]");
+                .hasMessage(
+                        "no member is recorded at '127.0.0.1:9'; the recorded members are [127.0.0.1:1, 127.0.0.1:2]");
         assertThatThrownBy(() -> run("show", "shpo"))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("was its name mistyped?");
+                .hasMessageContaining("no record of a cluster with that name; check the spelling");
         assertThatThrownBy(() -> run("show", "shop", "--colour", "red"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("cannot use '--colour red'");
@@ -127,15 +128,15 @@ class ClusterCommandTest {
     }
 
     @Test
-    void the_last_option_that_names_a_store_says_which_is_meant() throws Exception {
+    void the_last_store_option_selects_the_store() throws Exception {
         assertThat(run("--keyspace", "other", "show", "shop", "--data", folder.toString()))
-                .startsWith("In the cluster shop");
+                .startsWith("The cluster shop (abc) has");
         assertThatThrownBy(() -> run("--data", folder.toString(), "show", "shop", "--config", "missing.conf"))
                 .isInstanceOf(ConfigException.IO.class);
     }
 
     @Test
-    void an_empty_value_is_refused_and_so_is_one_for_the_confirmation() {
+    void rejects_an_empty_option_value_and_a_value_for_the_confirmation_flag() {
         assertThatThrownBy(() -> run("show", "shop", "--data", "")).hasMessageStartingWith("cannot use '--data'");
         assertThatThrownBy(() -> run("without", "shop", "127.0.0.1:2", "--they-are-stopped=false"))
                 .hasMessageStartingWith("cannot use");

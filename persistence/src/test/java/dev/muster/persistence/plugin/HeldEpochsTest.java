@@ -12,11 +12,11 @@ class HeldEpochsTest {
     private final HeldEpochs epochs = new HeldEpochs();
 
     @Test
-    void what_was_held_for_entities_that_are_gone_is_forgotten_and_the_rest_is_not() {
+    void drops_only_the_epochs_of_entities_that_were_garbage_collected() {
         List<String> living = new ArrayList<>();
         for (int i = 0; i < 100_000; i++) {
             String id = "Counter|" + i;
-            epochs.take(id, i + 1);
+            epochs.recordAcquired(id, i + 1);
             if (i % 10_000 == 0) {
                 living.add(id);
             }
@@ -27,19 +27,19 @@ class HeldEpochsTest {
             return epochs.size() == living.size();
         });
 
-        assertThat(epochs.of("Counter|1")).isZero();
-        assertThat(living).allSatisfy(id -> assertThat(epochs.of(id)).isPositive());
+        assertThat(epochs.epochOf("Counter|1")).isZero();
+        assertThat(living).allSatisfy(id -> assertThat(epochs.epochOf(id)).isPositive());
     }
 
     @Test
-    void the_last_reader_keeps_its_epoch_when_the_one_before_is_gone() {
+    void the_latest_reader_keeps_its_epoch_when_the_previous_one_is_garbage_collected() {
         String second = "a".repeat(2);
-        epochs.take("a".repeat(2), 1);
-        epochs.take(second, 2);
-        epochs.take("a".repeat(2), 1);
+        epochs.recordAcquired("a".repeat(2), 1);
+        epochs.recordAcquired(second, 2);
+        epochs.recordAcquired("a".repeat(2), 1);
 
         System.gc();
 
-        assertThat(epochs.of(second)).isEqualTo(2);
+        assertThat(epochs.epochOf(second)).isEqualTo(2);
     }
 }

@@ -21,7 +21,7 @@ class DriverTest {
 
     /** As in a web container, where whoever comes first decides which drivers {@link DriverManager} knows. */
     @Test
-    void a_journal_is_opened_in_a_class_loader_of_its_own() throws Exception {
+    void a_journal_opens_in_an_isolated_class_loader() throws Exception {
         assertThat(DriverManager.drivers()).isNotEmpty();
         List<URL> classPath = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
@@ -39,17 +39,16 @@ class DriverTest {
     }
 
     @Test
-    void without_a_usable_temporary_folder_sqlite_is_loaded_from_that_of_the_journal() throws SQLException {
+    void sqlite_loads_from_the_journal_directory_if_the_temporary_directory_is_unusable() throws SQLException {
         Path missing = folder.resolve("missing");
 
-        assertThat(NativeLibrary.firstUsable(List.of(missing, folder))).isEqualTo(folder);
+        assertThat(NativeLibrary.firstUsableDirectory(List.of(missing, folder))).isEqualTo(folder);
         assertThat(folder).isEmptyDirectory();
-        assertThatThrownBy(() -> NativeLibrary.firstUsable(List.of(missing)))
+        assertThatThrownBy(() -> NativeLibrary.firstUsableDirectory(List.of(missing)))
                 .isInstanceOf(SQLException.class)
-                .hasMessage("SQLite needs a folder that this process may write to and load a library from; none of ["
-                        + missing
-                        + "] is one, as it is missing, read-only or mounted with noexec: name another one with"
-                        + " -Dorg.sqlite.tmpdir=FOLDER");
+                .hasMessage("SQLite needs a writable directory from which it can load a native library, but each of ["
+                        + missing + "] is missing, read-only or mounted with noexec. Name another one with "
+                        + "-Dorg.sqlite.tmpdir=DIRECTORY");
     }
 
     @Test

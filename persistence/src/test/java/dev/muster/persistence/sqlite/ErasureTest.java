@@ -26,37 +26,37 @@ class ErasureTest {
     private Path folder;
 
     private Path file;
-    private Statements statements;
+    private JournalConnection db;
 
     @BeforeEach
     void open() throws SQLException {
         file = folder.resolve("journal.db");
-        statements = Statements.open(SqliteSettings.of(file));
+        db = JournalConnection.open(SqliteSettings.of(file));
     }
 
     @AfterEach
     void close() throws SQLException {
-        statements.close();
+        db.close();
     }
 
     @Test
-    void a_minute_after_everything_was_deleted_no_byte_of_it_is_in_the_file_or_its_log() throws Exception {
-        Checkpoint checkpoint = new Checkpoint(file, 0);
+    void deleted_data_is_gone_from_the_file_and_its_wal_after_a_minute() throws Exception {
+        WalCheckpointer checkpointer = new WalCheckpointer(file, 0);
         for (int round = 0; round < 50; round++) {
             write(ID, SECRET);
             write(OTHER, "unsaid");
-            checkpoint.ifDue(statements, 0);
+            checkpointer.checkpointIfDue(db, 0);
         }
-        statements.query("PRAGMA wal_checkpoint(PASSIVE)").close();
+        db.query("PRAGMA wal_checkpoint(PASSIVE)").close();
         assertThat(bytes()).as("in the file and its log").allMatch(text -> text.contains(SECRET));
 
-        statements.update("UPDATE event SET payload = NULL WHERE entity = 1");
-        statements.update("DELETE FROM event WHERE entity = 1 AND ordinal % 2 = 0");
-        statements.update("DELETE FROM snapshot WHERE persistence_id = ?", ID);
-        statements.update("UPDATE state SET payload = NULL WHERE persistence_id = ?", ID);
-        checkpoint.ifDue(statements, Checkpoint.LONGEST.toNanos() - 1);
+        db.update("UPDATE event SET payload = NULL WHERE entity = 1");
+        db.update("DELETE FROM event WHERE entity = 1 AND ordinal % 2 = 0");
+        db.update("DELETE FROM snapshot WHERE persistence_id = ?", ID);
+        db.update("UPDATE state SET payload = NULL WHERE persistence_id = ?", ID);
+        checkpointer.checkpointIfDue(db, WalCheckpointer.MAX_INTERVAL.toNanos() - 1);
         assertThat(bytes()).as("too early").anyMatch(text -> text.contains(SECRET));
-        checkpoint.ifDue(statements, Checkpoint.LONGEST.toNanos());
+        checkpointer.checkpointIfDue(db, WalCheckpointer.MAX_INTERVAL.toNanos());
 
         assertThat(bytes()).noneMatch(text -> text.contains(SECRET));
         assertThat(bytes().get(0)).contains("unsaid");
@@ -67,17 +67,16 @@ class ErasureTest {
         long entity = id.equals(ID) ? 1 : 2;
         for (int repeats : REPEATS) {
             byte[] payload = text.repeat(repeats).getBytes(UTF_8);
-            long ordinal = statements.number("SELECT coalesce(max(ordinal), 0) + 1 FROM event");
-            statements.update(
+            long ordinal = db.queryLong("SELECT coalesce(max(ordinal), 0) + 1 FROM event");
+            db.update(
                     "INSERT INTO event VALUES (?, 0, ?, ?, 0, '', '', 1, '', ?, NULL, NULL, NULL)",
                     ordinal,
                     entity,
                     ordinal,
                     payload);
-            statements.update("INSERT OR REPLACE INTO state VALUES (?, 1, 1, 0, 1, '', ?)", id, payload);
-            statements.update(
-                    "INSERT INTO snapshot VALUES (?, ?, 0, 1, '', ?, NULL, NULL, NULL)", id, ordinal, payload);
-            statements.update("DELETE FROM snapshot WHERE persistence_id = ? AND sequence_nr < ?", id, ordinal);
+            db.update("INSERT OR REPLACE INTO state VALUES (?, 1, 1, 0, 1, '', ?)", id, payload);
+            db.update("INSERT INTO snapshot VALUES (?, ?, 0, 1, '', ?, NULL, NULL, NULL)", id, ordinal, payload);
+            db.update("DELETE FROM snapshot WHERE persistence_id = ? AND sequence_nr < ?", id, ordinal);
         }
     }
 

@@ -56,7 +56,7 @@ class SqliteFaultTest {
     }
 
     @Test
-    void a_file_that_others_keep_locked_fails_writes_and_is_used_again_without_any() throws SQLException {
+    void a_locked_file_fails_writes_and_becomes_healthy_again_without_traffic() throws SQLException {
         ActorRef ledger = recovered("a", List.of());
         try (Connection other = connect();
                 Statement statement = other.createStatement()) {
@@ -81,7 +81,7 @@ class SqliteFaultTest {
     }
 
     @Test
-    void a_file_that_cannot_be_used_when_the_node_starts_is_used_as_soon_as_it_can() throws IOException {
+    void a_file_that_is_unusable_at_startup_is_used_once_it_becomes_usable() throws IOException {
         Files.createDirectories(file);
 
         system.actorOf(Ledger.props("a", probe.getRef()));
@@ -93,7 +93,7 @@ class SqliteFaultTest {
     }
 
     @Test
-    void a_damaged_page_fails_the_entity_whose_it_is_and_the_health_of_the_node_says_so() throws Exception {
+    void a_damaged_page_fails_the_affected_entity_and_raises_a_store_fault() throws Exception {
         store(recovered("healthy", List.of()), "one");
         ActorRef large = recovered("damaged", List.of());
         store(large, "x".repeat(200_000));
@@ -111,14 +111,14 @@ class SqliteFaultTest {
     }
 
     @Test
-    void a_folder_that_is_moved_away_fails_writes_and_is_used_again_once_it_is_back() throws IOException {
+    void moving_the_directory_away_fails_writes_until_it_is_moved_back() throws IOException {
         ActorRef ledger = recovered("a", List.of());
         store(ledger, "before");
         Path away = Files.move(file.getParent(), folder.resolve("away"));
 
         ledger.tell("lost", ActorRef.noSender());
 
-        assertThat(failure()).hasMessageContaining("was moved or deleted while this node serves it; put it back");
+        assertThat(failure()).hasMessageContaining("was moved or deleted while this node is using it; put it back");
         assertThat(StoreHealth.of(system).faults())
                 .singleElement()
                 .returns(Kind.UNAVAILABLE, StoreFault::kind)
@@ -132,7 +132,7 @@ class SqliteFaultTest {
     }
 
     @Test
-    void a_file_that_is_replaced_is_not_served_even_if_it_is_a_copy() throws Exception {
+    void a_replaced_file_is_not_used_even_if_it_is_a_copy() throws Exception {
         ActorRef ledger = recovered("a", List.of());
         store(ledger, "before");
         Path copy = folder.resolve("copy.db");
@@ -147,24 +147,25 @@ class SqliteFaultTest {
                 .extracting(StoreFault::sentence)
                 .first()
                 .asString()
-                .contains("was replaced by another");
+                .contains("was replaced while");
         ledger.tell("lost", ActorRef.noSender());
-        assertThat(failure()).hasMessageContaining("was replaced by another while this node serves it; put the former");
+        assertThat(failure()).hasMessageContaining("was replaced while this node is using it; put the original");
         system.actorOf(Ledger.props("b", probe.getRef()));
-        assertThat(failure()).hasMessageContaining("was replaced by another");
+        assertThat(failure()).hasMessageContaining("was replaced while");
 
         assertThat(file).hasBinaryContent(copied);
     }
 
     @Test
-    void a_log_that_is_deleted_beside_its_file_fails_writes() throws IOException {
+    void deleting_the_wal_of_an_open_file_fails_writes() throws IOException {
         ActorRef ledger = recovered("a", List.of());
         store(ledger, "before");
         Files.delete(Path.of(file + "-wal"));
 
         ledger.tell("lost", ActorRef.noSender());
 
-        assertThat(failure()).hasMessageContaining("has lost its part [" + file + "-wal], which was moved or deleted");
+        assertThat(failure())
+                .hasMessageContaining("has lost its companion file [" + file + "-wal], which was moved or deleted");
     }
 
     private Connection connect() throws SQLException {

@@ -46,7 +46,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_missing_file_is_created_with_its_folder() {
+    void a_missing_file_is_created_with_its_directory() {
         Path deep = folder.resolve("a/b/journal.db");
 
         SqliteFile.check(deep);
@@ -56,7 +56,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_store_has_one_identity_for_its_life_and_another_store_has_another() {
+    void a_store_has_a_stable_and_unique_identity() {
         String identity = SqliteFile.check(file);
 
         assertThat(identity).matches("[0-9a-f]{32}").isEqualTo(SqliteFile.check(file));
@@ -64,7 +64,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void many_may_open_a_new_file_at_once() throws Exception {
+    void a_new_file_can_be_opened_concurrently() throws Exception {
         ExecutorService openers = Executors.newFixedThreadPool(3);
         try {
             for (int round = 0; round < 200; round++) {
@@ -82,7 +82,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_locked_file_is_named_as_locked() throws SQLException {
+    void a_locked_file_is_reported_as_locked() throws SQLException {
         SqliteFile.check(file);
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + file);
                 Statement statement = other.createStatement()) {
@@ -94,14 +94,14 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_file_that_is_no_database_is_named_as_corrupt() throws IOException {
+    void a_file_that_is_not_a_database_is_reported_as_corrupt() throws IOException {
         Files.writeString(file, "no database, whatever one calls it. ".repeat(100));
 
         assertRefused(file, "is corrupt or not a SQLite database");
     }
 
     @Test
-    void a_damaged_file_is_refused_and_left_as_it_is() throws IOException {
+    void a_damaged_file_is_rejected_and_left_unchanged() throws IOException {
         SqliteFile.check(file);
         byte[] whole = Files.readAllBytes(file);
         Map<String, byte[]> damages = Map.of(
@@ -118,7 +118,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_file_that_is_gone_is_not_made_anew_while_its_log_has_writes_of_it() throws IOException, SQLException {
+    void a_missing_file_is_not_recreated_while_its_wal_contains_writes() throws IOException, SQLException {
         SqliteFile.check(file);
         Path log = Path.of(file + "-wal");
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + file);
@@ -127,10 +127,10 @@ class SqliteFileTest {
             byte[] written = Files.readAllBytes(log);
             Path moved = Files.move(file, folder.resolve("moved.db"));
 
-            assertRefused(file, "is missing or empty, but [" + log + "] still has writes of it");
+            assertRefused(file, "is missing or empty, but its write-ahead log [" + log + "] still contains writes");
             assertThat(file).doesNotExist();
             Files.createFile(file);
-            assertRefused(file, "is missing or empty, but [" + log + "] still has writes of it");
+            assertRefused(file, "is missing or empty, but its write-ahead log [" + log + "] still contains writes");
 
             assertThat(log).hasBinaryContent(written);
             Files.move(moved, file, StandardCopyOption.REPLACE_EXISTING);
@@ -140,7 +140,7 @@ class SqliteFileTest {
 
     /** SQLite's driver takes a setting behind the name, here for how many pages there is room. */
     @Test
-    void a_disk_without_room_for_the_tables_of_a_later_version_is_named_as_full() throws SQLException {
+    void a_disk_without_room_for_a_schema_migration_is_reported_as_full() throws SQLException {
         for (String statement : EarlierFile.ofVersion(2)) {
             execute(statement);
         }
@@ -152,19 +152,19 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_directory_is_refused() {
+    void a_directory_is_rejected() {
         assertRefused(folder, "is a directory");
     }
 
     @Test
-    void a_folder_that_is_a_file_is_refused() throws IOException {
+    void a_parent_path_that_is_a_regular_file_is_rejected() throws IOException {
         Files.writeString(file, "");
 
         assertRefused(file.resolve("journal.db"), "is not a directory");
     }
 
     @Test
-    void a_database_of_another_application_is_refused_and_left_alone() throws SQLException {
+    void a_database_of_another_application_is_rejected_and_left_unchanged() throws SQLException {
         execute("CREATE TABLE theirs (x)");
 
         assertRefused(file, "of another application");
@@ -173,16 +173,16 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_newer_schema_is_refused() throws SQLException {
+    void a_newer_schema_is_rejected() throws SQLException {
         SqliteFile.check(file);
         execute("PRAGMA user_version = 4");
 
-        assertRefused(file, "schema version 4, but this release knows only 3");
+        assertRefused(file, "schema version 4, but this release supports only 3");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void a_file_of_an_earlier_version_keeps_what_it_has_and_gets_what_is_missing(int version) throws SQLException {
+    void a_file_with_an_older_schema_is_migrated_without_losing_data(int version) throws SQLException {
         for (String statement : EarlierFile.ofVersion(version)) {
             execute(statement);
         }
@@ -199,7 +199,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void many_may_bring_a_file_of_an_earlier_version_up_to_date_at_once() throws Exception {
+    void a_file_with_an_older_schema_can_be_migrated_concurrently() throws Exception {
         ExecutorService openers = Executors.newFixedThreadPool(3);
         try {
             for (int round = 0; round < 50; round++) {
@@ -221,7 +221,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void defaults_are_those_of_the_reference_configuration() {
+    void the_defaults_match_the_reference_configuration() {
         SqliteSettings settings = SqliteSettings.from(
                 ConfigFactory.load().withValue("muster.persistence.sqlite.file", value(file.toString())));
 
@@ -229,7 +229,7 @@ class SqliteFileTest {
     }
 
     @Test
-    void a_value_out_of_range_is_named_with_its_key_and_range() {
+    void a_value_out_of_range_is_rejected_with_its_key_and_range() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> SqliteSettings.from(SqliteConfig.on(file)
                         .withValue("muster.persistence.sqlite.readers", value(0))

@@ -33,7 +33,7 @@ class SqliteWitnessTest extends WitnessContract {
 
     /** The nodes that follow may have other addresses, and could not tell that those in the record have ended. */
     @Test
-    void a_record_ends_with_the_last_process_that_has_the_file_open() {
+    void a_cluster_record_is_dropped_once_no_process_has_the_file_open() {
         SqliteSettings file = SqliteSettings.of(folder.resolve("journal.db"));
         NodeId node = new NodeId("10.0.0.1", 25520, 1);
         ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(List.of(node)), List.of());

@@ -38,15 +38,15 @@ class SqliteWriterTest {
 
     private SqliteSettings settings;
     private PinnedFile file;
-    private Condition condition;
+    private SqliteFaultTracker faultTracker;
     private SqliteWriter writer;
 
     @BeforeEach
     void create() {
         settings = SqliteSettings.of(folder.resolve("journal.db")).withBusyTimeout(Duration.ofMillis(300));
         file = new PinnedFile(settings);
-        condition = new Condition();
-        writer = new SqliteWriter(settings, file, condition);
+        faultTracker = new SqliteFaultTracker();
+        writer = new SqliteWriter(settings, file, faultTracker);
     }
 
     @AfterEach
@@ -56,14 +56,14 @@ class SqliteWriterTest {
     }
 
     @Test
-    void one_that_fails_takes_back_its_own_changes_and_nothing_else() throws SQLException {
-        CompletableFuture<Integer> before = writer.submit(statements -> entity(statements, "before"));
-        CompletableFuture<Integer> failing = writer.submit(statements -> {
-            entity(statements, "failing");
+    void a_failing_task_rolls_back_only_its_own_changes() throws SQLException {
+        CompletableFuture<Integer> before = writer.submit(db -> entity(db, "before"));
+        CompletableFuture<Integer> failing = writer.submit(db -> {
+            entity(db, "failing");
             throw new FencedException("failing", 1, 2);
         });
-        CompletableFuture<Integer> duplicate = writer.submit(statements -> entity(statements, "before"));
-        CompletableFuture<Integer> after = writer.submit(statements -> entity(statements, "after"));
+        CompletableFuture<Integer> duplicate = writer.submit(db -> entity(db, "before"));
+        CompletableFuture<Integer> after = writer.submit(db -> entity(db, "after"));
 
         writer.start();
 
@@ -75,10 +75,10 @@ class SqliteWriterTest {
     }
 
     @Test
-    void all_of_a_batch_fail_when_its_transaction_is_gone_and_the_next_is_written() throws SQLException {
-        CompletableFuture<Integer> before = writer.submit(statements -> entity(statements, "before"));
-        CompletableFuture<Integer> breaking = writer.submit(statements -> {
-            statements.execute("ROLLBACK");
+    void a_failed_transaction_fails_its_whole_batch_but_not_the_next() throws SQLException {
+        CompletableFuture<Integer> before = writer.submit(db -> entity(db, "before"));
+        CompletableFuture<Integer> breaking = writer.submit(db -> {
+            db.execute("ROLLBACK");
             throw new SQLException("disk I/O error");
         });
 
@@ -86,25 +86,24 @@ class SqliteWriterTest {
 
         assertThatThrownBy(before::join).hasRootCauseMessage("disk I/O error");
         assertThatThrownBy(breaking::join).hasRootCauseMessage("disk I/O error");
-        assertThat(writer.submit(statements -> entity(statements, "after")).join())
-                .isEqualTo(1);
+        assertThat(writer.submit(db -> entity(db, "after")).join()).isEqualTo(1);
         assertThat(entities()).isEqualTo(1);
     }
 
     @Test
-    void of_many_batches_that_wait_for_a_lock_none_waits_for_the_ones_before_it() throws SQLException {
+    void lock_timeouts_of_queued_batches_do_not_add_up() throws SQLException {
         SqliteSettings oneByOne = new SqliteSettings(
                 settings.file(), Synchronous.NORMAL, 100, 1, Duration.ofMillis(500), settings.readers());
-        SqliteWriter slow = new SqliteWriter(oneByOne, file, condition);
+        SqliteWriter slow = new SqliteWriter(oneByOne, file, faultTracker);
         slow.start();
-        slow.submit(statements -> entity(statements, "opened")).join();
+        slow.submit(db -> entity(db, "opened")).join();
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
                 Statement statement = other.createStatement()) {
             statement.execute("BEGIN IMMEDIATE");
             long beginNanos = System.nanoTime();
 
             List<CompletableFuture<Integer>> locked = IntStream.range(0, 40)
-                    .mapToObj(id -> slow.submit(statements -> entity(statements, "e" + id)))
+                    .mapToObj(id -> slow.submit(db -> entity(db, "e" + id)))
                     .toList();
 
             locked.forEach(write -> assertThatThrownBy(write::join).hasMessageContaining("is locked by process"));
@@ -117,18 +116,18 @@ class SqliteWriterTest {
 
     @Test
     @Tag("slow")
-    void of_a_batch_that_waits_for_a_lock_only_those_fail_whose_own_time_is_up() throws Exception {
-        SqliteWriter patient = new SqliteWriter(settings.withBusyTimeout(Duration.ofSeconds(3)), file, condition);
+    void a_batch_waiting_for_a_lock_fails_only_the_tasks_past_their_deadline() throws Exception {
+        SqliteWriter patient = new SqliteWriter(settings.withBusyTimeout(Duration.ofSeconds(3)), file, faultTracker);
         assertThat(entities()).isZero();
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
                 Statement statement = other.createStatement()) {
             statement.execute("BEGIN IMMEDIATE");
             long beginNanos = System.nanoTime();
-            CompletableFuture<Integer> first = patient.submit(statements -> entity(statements, "first"));
+            CompletableFuture<Integer> first = patient.submit(db -> entity(db, "first"));
             CompletableFuture<Boolean> released = first.handle((written, locked) -> isReleased(statement));
             await().until(() ->
                     System.nanoTime() - beginNanos > Duration.ofMillis(2_500).toNanos());
-            CompletableFuture<Integer> late = patient.submit(statements -> entity(statements, "late"));
+            CompletableFuture<Integer> late = patient.submit(db -> entity(db, "late"));
 
             patient.start();
 
@@ -150,17 +149,17 @@ class SqliteWriterTest {
 
     @Test
     @Tag("slow")
-    void a_log_that_could_not_be_copied_into_the_file_for_long_is_as_soon_as_it_can() throws Exception {
+    void a_long_blocked_checkpoint_runs_as_soon_as_it_can() throws Exception {
         Path log = Path.of(settings.file() + "-wal");
         writer.start();
-        writer.submit(statements -> entity(statements, "first")).join();
+        writer.submit(db -> entity(db, "first")).join();
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
                 Statement statement = other.createStatement()) {
             statement.execute("BEGIN");
             statement.executeQuery("SELECT count(*) FROM entity").close();
             for (int i = 0; i < 70; i++) {
                 String large = i + "x".repeat(1 << 20);
-                writer.submit(statements -> entity(statements, large)).join();
+                writer.submit(db -> entity(db, large)).join();
             }
             assertThat(log).satisfies(path -> assertThat(Files.size(path)).isGreaterThan(64 << 20));
             statement.execute("COMMIT");
@@ -168,36 +167,36 @@ class SqliteWriterTest {
 
         for (int i = 0; i < 20; i++) {
             String large = i + "y".repeat(1 << 20);
-            writer.submit(statements -> entity(statements, large)).join();
+            writer.submit(db -> entity(db, large)).join();
         }
 
         await().atMost(PATIENCE).untilAsserted(() -> assertThat(Files.size(log)).isLessThanOrEqualTo(64 << 20));
     }
 
     @Test
-    void a_full_disk_fails_the_write_and_is_looked_at_until_it_has_room() throws SQLException {
+    void a_full_disk_fails_the_write_and_is_probed_until_it_has_room() throws SQLException {
         writer.start();
-        writer.submit(statements -> {
-                    long pages = statements.number("SELECT page_count FROM pragma_page_count");
-                    statements.execute("PRAGMA max_page_count = " + pages);
-                    return entity(statements, "before");
+        writer.submit(db -> {
+                    long pages = db.queryLong("SELECT page_count FROM pragma_page_count");
+                    db.execute("PRAGMA max_page_count = " + pages);
+                    return entity(db, "before");
                 })
                 .join();
 
-        CompletableFuture<Integer> large = writer.submit(statements -> entity(statements, "x".repeat(100_000)));
+        CompletableFuture<Integer> large = writer.submit(db -> entity(db, "x".repeat(100_000)));
 
         assertThatThrownBy(large::join).hasMessageContaining("cannot grow because the disk is full; free some space.");
-        assertThat(condition.fault()).get().returns(Kind.FULL, StoreFault::kind);
-        await().atMost(PATIENCE).until(() -> condition.fault().isEmpty());
+        assertThat(faultTracker.fault()).get().returns(Kind.FULL, StoreFault::kind);
+        await().atMost(PATIENCE).until(() -> faultTracker.fault().isEmpty());
         assertThat(entities()).isEqualTo(1);
     }
 
     @Test
-    void a_full_queue_refuses_at_once() {
-        SqliteWriter small = new SqliteWriter(settings.withQueueWrites(1), file, new Condition());
-        CompletableFuture<Integer> first = small.submit(statements -> entity(statements, "first"));
+    void a_full_queue_rejects_a_write_immediately() {
+        SqliteWriter small = new SqliteWriter(settings.withQueueWrites(1), file, new SqliteFaultTracker());
+        CompletableFuture<Integer> first = small.submit(db -> entity(db, "first"));
 
-        CompletableFuture<Integer> second = small.submit(statements -> entity(statements, "second"));
+        CompletableFuture<Integer> second = small.submit(db -> entity(db, "second"));
 
         assertThatThrownBy(second::join)
                 .isInstanceOf(CompletionException.class)
@@ -208,34 +207,32 @@ class SqliteWriterTest {
     }
 
     @Test
-    void a_lock_that_lasts_fails_the_write_and_one_that_ends_does_not() throws SQLException {
+    void a_lock_fails_the_write_only_if_it_outlasts_the_busy_timeout() throws SQLException {
         writer.start();
-        writer.submit(statements -> entity(statements, "opened")).join();
+        writer.submit(db -> entity(db, "opened")).join();
         failWhileLocked();
 
-        assertThat(writer.submit(statements -> entity(statements, "free")).join())
-                .isEqualTo(1);
+        assertThat(writer.submit(db -> entity(db, "free")).join()).isEqualTo(1);
     }
 
     @Test
-    void a_lock_that_another_process_keeps_costs_no_connection() throws SQLException {
+    void waiting_for_the_lock_of_another_process_does_not_discard_the_connection() throws SQLException {
         writer.start();
-        writer.submit(statements -> {
-                    statements.execute("PRAGMA cache_size = 77");
-                    return entity(statements, "opened");
+        writer.submit(db -> {
+                    db.execute("PRAGMA cache_size = 77");
+                    return entity(db, "opened");
                 })
                 .join();
         failWhileLocked();
 
-        assertThat(writer.submit(statements -> statements.number("PRAGMA cache_size"))
-                        .join())
+        assertThat(writer.submit(db -> db.queryLong("PRAGMA cache_size")).join())
                 .isEqualTo(77);
     }
 
     @Test
-    void a_lock_that_a_statement_finds_is_not_looked_at_without_a_pause() {
+    void a_lock_hit_inside_a_transaction_is_retried_with_a_backoff() {
         AtomicInteger attempts = new AtomicInteger();
-        CompletableFuture<Integer> locked = writer.submit(statements -> {
+        CompletableFuture<Integer> locked = writer.submit(db -> {
             attempts.incrementAndGet();
             throw new SQLException("planted", null, SQLiteErrorCode.SQLITE_LOCKED.code);
         });
@@ -249,31 +246,31 @@ class SqliteWriterTest {
     /** By its own numbers for them; that FULL waits for the disk with each commit, it promises. */
     @ParameterizedTest
     @CsvSource({"OFF, 0", "NORMAL, 1", "FULL, 2"})
-    void sqlite_is_told_what_writes_are_to_survive(Synchronous synchronous, long number) throws SQLException {
-        try (Statements statements = Statements.open(settings.withSynchronous(synchronous))) {
-            assertThat(statements.number("PRAGMA synchronous")).isEqualTo(number);
+    void the_synchronous_setting_is_passed_to_sqlite(Synchronous synchronous, long number) throws SQLException {
+        try (JournalConnection db = JournalConnection.open(settings.withSynchronous(synchronous))) {
+            assertThat(db.queryLong("PRAGMA synchronous")).isEqualTo(number);
         }
     }
 
     @Test
-    void what_was_queued_is_written_before_it_closes_and_nothing_after() throws SQLException {
-        CompletableFuture<Integer> queued = writer.submit(statements -> entity(statements, "queued"));
+    void close_writes_the_queued_tasks_and_rejects_later_ones() throws SQLException {
+        CompletableFuture<Integer> queued = writer.submit(db -> entity(db, "queued"));
         writer.start();
 
         writer.close();
 
         assertThat(queued).isCompletedWithValue(1);
         assertThat(entities()).isEqualTo(1);
-        assertThatThrownBy(() -> writer.submit(statements -> 1).join()).hasMessageContaining("is closed");
+        assertThatThrownBy(() -> writer.submit(db -> 1).join()).hasMessageContaining("is closed");
     }
 
-    private static int entity(Statements statements, String id) throws SQLException {
-        return statements.update("INSERT INTO entity (persistence_id, slice, epoch) VALUES (?, 0, 1)", id);
+    private static int entity(JournalConnection db, String id) throws SQLException {
+        return db.update("INSERT INTO entity (persistence_id, slice, epoch) VALUES (?, 0, 1)", id);
     }
 
     private long entities() throws SQLException {
-        try (Statements statements = Statements.open(settings)) {
-            return statements.number("SELECT count(*) FROM entity");
+        try (JournalConnection db = JournalConnection.open(settings)) {
+            return db.queryLong("SELECT count(*) FROM entity");
         }
     }
 
@@ -282,7 +279,7 @@ class SqliteWriterTest {
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
                 Statement statement = other.createStatement()) {
             statement.execute("BEGIN IMMEDIATE");
-            CompletableFuture<Integer> locked = writer.submit(statements -> entity(statements, "locked"));
+            CompletableFuture<Integer> locked = writer.submit(db -> entity(db, "locked"));
             assertThatThrownBy(locked::join).hasMessageContaining("is locked by process");
             statement.execute("ROLLBACK");
         }

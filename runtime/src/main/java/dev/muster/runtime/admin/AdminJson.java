@@ -14,36 +14,36 @@ public final class AdminJson {
     private AdminJson() {}
 
     /** The document for a value, on one line. */
-    public static String write(Object value) {
+    public static String toJson(Object value) {
         try {
             return MAPPER.writeValueAsString(value);
-        } catch (JsonProcessingException unwritable) {
-            throw new UncheckedIOException(unwritable);
+        } catch (JsonProcessingException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    static byte[] bytes(Object value) {
+    static byte[] toBytes(Object value) {
         try {
             return MAPPER.writeValueAsBytes(value);
-        } catch (JsonProcessingException unwritable) {
-            throw new UncheckedIOException(unwritable);
+        } catch (JsonProcessingException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    static JsonNode read(byte[] document) {
+    static JsonNode parse(byte[] document) {
         try {
             return MAPPER.readTree(document);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /** The components of a record. */
-    static ObjectNode tree(Record value) {
+    static ObjectNode toTree(Record value) {
         return MAPPER.valueToTree(value);
     }
 
-    static ObjectNode object() {
+    static ObjectNode newObject() {
         return MAPPER.createObjectNode();
     }
 }

@@ -16,7 +16,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 /** The paths below {@code /muster}, which {@code muster ctl} uses. What changes something, or shows what users have stored or named, needs the token. */
 public final class AdminRoutes {
     /** The role of a member that answers what an operator asks through another one. */
-    public static final String ROLE = MembershipView.OWN_ROLES + "admin";
+    public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "admin";
 
     private final Node node;
     private final List<EntityType<?>> types;
@@ -28,45 +28,46 @@ public final class AdminRoutes {
     }
 
     /** Lets a node answer the other members until it stops; to be called once before it joins, whether it has pages or not. */
-    public static void answerMembers(
+    public static void startQueryActor(
             Node node, Sharding sharding, NodeLease lease, List<EntityType<?>> types, String version) {
-        MemberAnswers answers = new MemberAnswers(node, sharding, lease, types, version);
+        MemberQueryHandler queryHandler = new MemberQueryHandler(node, sharding, lease, types, version);
         ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
-        system.systemActorOf(AdminActor.props(answers::answer), AdminActor.NAME);
-        system.registerOnTermination((Runnable) node.membership().onDecision(answers::decided)::close);
+        system.systemActorOf(AdminActor.props(queryHandler::handle), AdminActor.NAME);
+        system.registerOnTermination((Runnable) node.membership().onDecision(queryHandler::recordDecision)::close);
     }
 
     /** Adds the paths. */
     public void addTo(Routes routes) {
-        ClusterPages cluster = new ClusterPages(node, types);
-        EntityPages entities = new EntityPages(node, types);
-        JournalPages journal = new JournalPages(node);
-        routes.quick("/muster/members", json(request -> cluster.members()))
-                .get("/muster/status", json(request -> cluster.status()))
-                .get("/muster/shards", json(cluster::shards))
-                .get("/muster/decisions", json(request -> cluster.decisions()))
-                .get("/muster/journal", json(request -> journal.size()));
+        ClusterEndpoints cluster = new ClusterEndpoints(node, types);
+        EntityEndpoints entities = new EntityEndpoints(node, types);
+        JournalEndpoints journal = new JournalEndpoints(node);
+        routes.quick("/muster/members", jsonHandler(request -> cluster.listMembers()))
+                .get("/muster/status", jsonHandler(request -> cluster.queryStatus()))
+                .get("/muster/shards", jsonHandler(cluster::queryShards))
+                .get("/muster/decisions", jsonHandler(request -> cluster.queryDecisions()))
+                .get("/muster/journal", jsonHandler(request -> journal.readSize()));
         routes.withToken()
-                .get("/muster/where", json(cluster::where))
-                .get("/muster/hot", json(cluster::hot))
-                .get("/muster/locks", json(request -> cluster.locks()))
-                .get("/muster/workflows/stuck", json(cluster::stuck))
-                .get("/muster/entity", json(entities::entity))
-                .get("/muster/events", json(entities::events))
-                .post("/muster/log", json(cluster::log))
-                .post("/muster/drain", json(cluster::drain))
-                .post("/muster/journal/backup", json(request -> journal.backup()));
+                .get("/muster/where", jsonHandler(cluster::locateEntity))
+                .get("/muster/hot", jsonHandler(cluster::queryHotEntities))
+                .get("/muster/locks", jsonHandler(request -> cluster.queryLocks()))
+                .get("/muster/workflows/stuck", jsonHandler(cluster::queryStuckWorkflows))
+                .get("/muster/entity", jsonHandler(entities::inspectEntity))
+                .get("/muster/events", jsonHandler(entities::listEvents))
+                .post("/muster/log", jsonHandler(cluster::setLogLevel))
+                .post("/muster/drain", jsonHandler(cluster::drainMember))
+                .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));
     }
 
-    private Handler json(Function<WebRequest, Record> page) {
+    private Handler jsonHandler(Function<WebRequest, Record> endpoint) {
         return request -> {
             if (node.system().whenTerminated().isCompleted()) {
                 return WebResponse.problem(503, "this node has stopped");
             }
             try {
-                return WebResponse.json(AdminJson.write(page.apply(request))).with("Cache-Control", "no-store");
-            } catch (Refusal refusal) {
-                return WebResponse.problem(refusal.status(), String.valueOf(refusal.getMessage()));
+                return WebResponse.json(AdminJson.toJson(endpoint.apply(request)))
+                        .with("Cache-Control", "no-store");
+            } catch (AdminRequestException rejection) {
+                return WebResponse.problem(rejection.status(), String.valueOf(rejection.getMessage()));
             }
         };
     }

@@ -13,16 +13,16 @@ import org.slf4j.LoggerFactory;
 final class LogLevels {
     static final String ROOT = Logger.ROOT_LOGGER_NAME;
 
-    private static final Logger log = OneLineLogger.of(LogLevels.class);
+    private static final Logger LOG = OneLineLogger.of(LogLevels.class);
 
     /** Takes its own level from a logger. */
     private static final String INHERIT = "INHERIT";
 
     private static final List<String> LEVELS = List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF", INHERIT);
-    private static final int LONGEST_NAME = 300;
+    private static final int MAX_LOGGER_NAME_LENGTH = 300;
 
     /** A level that was changed; with {@code before} it is changed back. */
-    record Change(String logger, String before, String level) {}
+    record LevelChange(String logger, String before, String level) {}
 
     private LogLevels() {}
 
@@ -31,39 +31,42 @@ final class LogLevels {
      *
      * @throws IllegalArgumentException if it is none, or none for that logger
      */
-    static String checked(String logger, String level) {
+    static String validateLevel(String logger, String level) {
         String name = level.toUpperCase(Locale.ROOT);
         if (!LEVELS.contains(name)) {
             throw new IllegalArgumentException("level must be one of " + String.join(", ", LEVELS) + ", was " + level);
         }
-        if (logger.isBlank() || logger.length() > LONGEST_NAME) {
-            throw new IllegalArgumentException("the name of a logger must have 1 to " + LONGEST_NAME + " characters");
+        if (logger.isBlank() || logger.length() > MAX_LOGGER_NAME_LENGTH) {
+            throw new IllegalArgumentException(
+                    "the name of a logger must have 1 to " + MAX_LOGGER_NAME_LENGTH + " characters");
         }
         if (name.equals(INHERIT) && logger.equalsIgnoreCase(ROOT)) {
-            throw new IllegalArgumentException("the root logger has none to inherit from; name a logger or a level");
+            throw new IllegalArgumentException(
+                    "the root logger has no parent to inherit from; name a logger or a level");
         }
         return name;
     }
 
-    static Change set(String logger, String level) {
-        return set(LoggerFactory.getILoggerFactory(), logger, level);
+    static LevelChange setLevel(String logger, String level) {
+        return setLevel(LoggerFactory.getILoggerFactory(), logger, level);
     }
 
-    static Change set(ILoggerFactory backend, String logger, String level) {
+    static LevelChange setLevel(ILoggerFactory backend, String logger, String level) {
         String name = backend.getClass().getName();
         if (!name.equals("ch.qos.logback.classic.LoggerContext")) {
-            throw new Refusal(409, "logs through " + name + "; Muster can change levels only with Logback");
+            throw new AdminRequestException(
+                    409, "logs through " + name + "; Muster can change levels only with Logback");
         }
-        String next = checked(logger, level);
-        log.info("an operator sets the logger [{}] to [{}]", logger, next);
-        return new Change(logger, Logback.replace(backend, logger, next), next);
+        String newLevel = validateLevel(logger, level);
+        LOG.info("Setting the logger [{}] to [{}] at an operator's request", logger, newLevel);
+        return new LevelChange(logger, Logback.replaceLevel(backend, logger, newLevel), newLevel);
     }
 
     /** Loaded only where Logback is. */
     private static final class Logback {
         private Logback() {}
 
-        static String replace(ILoggerFactory backend, String name, String level) {
+        static String replaceLevel(ILoggerFactory backend, String name, String level) {
             ch.qos.logback.classic.Logger logger = ((LoggerContext) backend).getLogger(name);
             Level before = logger.getLevel();
             logger.setLevel(level.equals(INHERIT) ? null : Level.toLevel(level));

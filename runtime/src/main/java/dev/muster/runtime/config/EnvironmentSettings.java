@@ -1,6 +1,6 @@
 package dev.muster.runtime.config;
 
-import static dev.muster.persistence.cassandra.DriverVariables.letters;
+import static dev.muster.persistence.cassandra.DriverVariables.normalizeName;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -42,7 +42,7 @@ final class EnvironmentSettings {
 
     private final Map<String, String> environment;
     private final SortedMap<String, List<String>> namesByKey = new TreeMap<>();
-    private final List<String> unusedVariables = new ArrayList<>();
+    private final List<String> unusedVariableWarnings = new ArrayList<>();
     private Config values = ConfigFactory.empty();
     private boolean hasDriverVariables;
 
@@ -57,9 +57,9 @@ final class EnvironmentSettings {
     EnvironmentSettings(
             Map<String, String> environment, Set<String> keys, Set<String> builderKeys, Supplier<Config> otherSources) {
         this.environment = new TreeMap<>(environment);
-        readMuster(keys, builderKeys);
-        if (DriverVariables.areIn(environment)) {
-            readDriver(otherSources.get());
+        readMusterVariables(keys, builderKeys);
+        if (DriverVariables.hasDriverVariables(environment)) {
+            readDriverVariables(otherSources.get());
         }
     }
 
@@ -69,73 +69,75 @@ final class EnvironmentSettings {
 
     /** Returns a warning for each variable that has no effect on {@code merged}, the resolved settings of all sources. */
     List<String> warnings(Config merged) {
-        List<String> warnings = new ArrayList<>(unusedVariables);
+        List<String> warnings = new ArrayList<>(unusedVariableWarnings);
         namesByKey.forEach((key, names) -> {
             ConfigValue winner = merged.hasPath(key) ? merged.getValue(key) : null;
             if (winner == null || !(isFromVariable(winner) || equalsVariables(winner, names))) {
                 warnings.add("The environment variable " + String.join(", ", names) + " has no effect, because " + key
                         + " is also set by a source that takes precedence: the builder, a system property or a"
                         + " configuration file");
-            } else if (conflict(names)) {
+            } else if (haveConflictingValues(names)) {
                 warnings.add("The environment variables " + String.join(", ", names) + " all set " + key
                         + ", and only one spelling takes effect. Remove the others.");
             }
         });
         if (hasDriverVariables
-                && !WrittenValue.text(merged.getAnyRef("muster.store")).equalsIgnoreCase("cassandra")) {
+                && !SettingParser.trimAndUnquote(merged.getAnyRef("muster.store"))
+                        .equalsIgnoreCase("cassandra")) {
             warnings.add("The environment variables for the Cassandra driver have no effect, because muster.store is"
                     + " not cassandra");
         }
         return warnings;
     }
 
-    private void readMuster(Set<String> keys, Set<String> builderKeys) {
+    private void readMusterVariables(Set<String> keys, Set<String> builderKeys) {
         SortedMap<String, String> keysByName = new TreeMap<>();
-        keys.forEach(key -> keysByName.put(SettingsReader.variable(key), key));
+        keys.forEach(key -> keysByName.put(SettingsReader.toVariableName(key), key));
         Map<String, String> builderKeysByLetters = new HashMap<>();
-        builderKeys.forEach(key -> builderKeysByLetters.put(letters(key), key));
+        builderKeys.forEach(key -> builderKeysByLetters.put(normalizeName(key), key));
 
-        Map<String, String> unread = new TreeMap<>();
+        Map<String, String> otherVariables = new TreeMap<>();
         environment.forEach((name, value) -> {
-            if (LAUNCHER_VARIABLES.contains(name) || isOfService(name, value)) {
+            if (LAUNCHER_VARIABLES.contains(name) || isKubernetesServiceVariable(name, value)) {
                 return;
             }
             String key = keysByName.get(name);
-            String builderKey = builderKeysByLetters.get(letters(withoutIndex(name)));
+            String builderKey = builderKeysByLetters.get(normalizeName(withoutIndex(name)));
             if (key != null) {
                 values = values.withValue(key, ConfigValueFactory.fromAnyRef(value, ORIGIN + " " + name));
-                remember(name, key);
+                recordVariable(name, key);
             } else if (builderKey != null) {
-                remember(name, builderKey);
+                recordVariable(name, builderKey);
             } else if (name.startsWith(PREFIX)) {
-                throw new IllegalArgumentException("the environment variable " + name + " sets nothing; did you mean "
-                        + Nearest.to(name, keysByName.keySet()) + "?");
+                throw new IllegalArgumentException(
+                        "the environment variable " + name + " matches no setting; did you mean "
+                                + NameSuggester.closestMatch(name, keysByName.keySet()) + "?");
             } else {
-                unread.put(name, value);
+                otherVariables.put(name, value);
             }
         });
-        unusedVariables.addAll(WithoutEffect.among(unread, keysByName.keySet()));
+        unusedVariableWarnings.addAll(ConfigWarnings.forMisspelledVariables(otherVariables, keysByName.keySet()));
     }
 
-    private void readDriver(Config otherSources) {
+    private void readDriverVariables(Config otherSources) {
         DriverVariables driver = DriverVariables.read(environment, otherSources);
         values = values.withFallback(driver.values());
-        driver.keysByName().forEach(this::remember);
+        driver.keysByName().forEach(this::recordVariable);
         hasDriverVariables = !driver.keysByName().isEmpty();
         // Only a warning: the application may read such a variable itself, or refer to it in application.conf.
-        List<String> known = DriverOptions.in(otherSources).keySet().stream()
-                .map(SettingsReader::variable)
+        List<String> known = DriverOptions.listAll(otherSources).keySet().stream()
+                .map(SettingsReader::toVariableName)
                 .toList();
         for (String name : driver.unknownNames()) {
-            unusedVariables.add("The environment variable " + name
+            unusedVariableWarnings.add("The environment variable " + name
                     + " matches no setting of the Cassandra driver and is ignored; "
                     + (known.isEmpty()
                             ? "the driver is not on the class path"
-                            : "did you mean " + Nearest.to(name, known) + "?"));
+                            : "did you mean " + NameSuggester.closestMatch(name, known) + "?"));
         }
     }
 
-    private void remember(String name, String key) {
+    private void recordVariable(String name, String key) {
         namesByKey.computeIfAbsent(key, absent -> new ArrayList<>()).add(name);
     }
 
@@ -153,7 +155,7 @@ final class EnvironmentSettings {
     }
 
     /** The elements of one list do not conflict with each other, and neither do two spellings with one value. */
-    private boolean conflict(List<String> names) {
+    private boolean haveConflictingValues(List<String> names) {
         long spellings = names.stream()
                 .map(name -> INDEX.matcher(name).replaceFirst("_0"))
                 .distinct()
@@ -165,7 +167,7 @@ final class EnvironmentSettings {
         return INDEX.matcher(name).replaceFirst("");
     }
 
-    private static boolean isOfService(String name, String value) {
+    private static boolean isKubernetesServiceVariable(String name, String value) {
         return SERVICE_VARIABLE.matcher(name).matches()
                 || SERVICE_ADDRESS.matcher(value).matches();
     }

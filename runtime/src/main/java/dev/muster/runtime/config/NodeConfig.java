@@ -7,21 +7,21 @@ import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.downing.DirectConnections;
-import dev.muster.membership.formation.WrittenContacts;
+import dev.muster.membership.formation.ContactSourceReader;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.consumer.Consumers;
+import dev.muster.runtime.join.ClusterJoiner;
+import dev.muster.runtime.join.CompressedLines;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
 import dev.muster.runtime.join.JoinCheck;
-import dev.muster.runtime.join.Joining;
-import dev.muster.runtime.join.PackedLines;
 import dev.muster.runtime.join.PeerCertificates;
 import dev.muster.runtime.log.PekkoLog;
-import dev.muster.runtime.shutdown.Callers;
+import dev.muster.runtime.shutdown.PreShutdownHooks;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.placement.TypeRoles;
@@ -55,23 +55,25 @@ public final class NodeConfig {
      * @param merged the settings of all sources
      * @param protocol the protocol table, which must not contradict that of other nodes
      */
-    public static Config of(NodeSettings settings, Config merged, Config application, ProtocolTable protocol) {
-        Map<String, Object> required = new LinkedHashMap<>(FIXED);
+    public static Config build(NodeSettings settings, Config merged, Config application, ProtocolTable protocol) {
+        Map<String, Object> required = new LinkedHashMap<>(FIXED_SETTINGS);
         required.put("muster.cluster-name", settings.clusterName());
         required.put("muster.shards", settings.hosting().shards());
         required.put(JoinCheck.PROTOCOL_KEY, protocol.hash());
-        required.put(JoinCheck.LINES_KEY, PackedLines.pack(protocol.entries()));
-        required.put(JoinCheck.JOURNAL_KEY, Hello.Journal.NONE.id());
+        required.put(JoinCheck.LINES_KEY, CompressedLines.compress(protocol.entries()));
+        required.put(JoinCheck.JOURNAL_KEY, Hello.JournalIdentity.NONE.id());
         NodeSettings.Address address = settings.network().address();
-        required.put("pekko.remote.artery.canonical.hostname", OwnName.of(address, contacts(settings, merged)));
+        required.put(
+                "pekko.remote.artery.canonical.hostname",
+                AdvertisedHost.choose(address, configuredContactPoints(settings, merged)));
         required.put("pekko.remote.artery.canonical.port", address.port());
         // Pekko's own keys could listen at an address that nobody has checked.
         required.put("pekko.remote.artery.bind.hostname", address.bindHost());
         required.put("pekko.remote.artery.bind.port", address.bindPort());
         SortedSet<String> roles = new TreeSet<>(settings.roles());
         roles.addAll(settings.hosting().roles());
-        roles.add(ReleaseRoles.of(protocol.hash()));
-        roles.add(MessageRoles.of(merged));
+        roles.add(ReleaseRoles.protocolRole(protocol.hash()));
+        roles.add(MessageRoles.limitRole(merged));
         roles.add(MessageRoles.STORED_MESSAGES);
         roles.add(MessageRoles.STORED_TRACES);
         roles.add(Consumers.STRIPES_ROLE);
@@ -81,57 +83,60 @@ public final class NodeConfig {
         required.put(
                 "muster.persistence.sqlite.file",
                 settings.storage().data().resolve(JournalFiles.NAME).toString());
-        required.putAll(plugins(settings.storage().store()));
+        required.putAll(persistencePluginSettings(settings.storage().store()));
         TlsSettings tls = settings.network().tls();
         required.put("pekko.remote.artery.transport", tls == null ? "tcp" : "tls-tcp");
         if (tls != null) {
-            required.putAll(tls(tls));
+            required.putAll(tlsSettings(tls));
         }
         Config config = ConfigFactory.parseMap(required)
                 .withValue(CASSANDRA_DRIVER, merged.getValue(CASSANDRA_DRIVER))
                 .withFallback(application.withoutPath("muster")) // merged has it, as its readers want it
-                .withFallback(loggers(application, merged))
-                .withFallback(ConfigFactory.parseMap(tuned(settings.profile().timings())))
+                .withFallback(loggerSettings(application, merged))
+                .withFallback(
+                        ConfigFactory.parseMap(tunedDefaults(settings.profile().timings())))
                 .withFallback(merged)
                 .resolve();
-        return DirectConnections.areGiven(config) ? config : withRoles(config, List.of(DirectConnections.NOT_GIVEN));
+        return DirectConnections.areDirect(config)
+                ? config
+                : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
     }
 
     /** Where others may have this node's address in writing. */
-    private static Collection<ContactPoint> contacts(NodeSettings settings, Config merged) {
+    private static Collection<ContactPoint> configuredContactPoints(NodeSettings settings, Config merged) {
         ContactPoint self = new ContactPoint(
                 "localhost", Math.max(1, settings.network().address().port()));
-        boolean isNamed = !settings.network().seeds().isEmpty()
+        boolean hasListedContacts = !settings.network().seeds().isEmpty()
                 || settings.network().discovery().method() == NodeSettings.Discovery.Method.FILE;
         List<ContactPoint> contacts = new ArrayList<>();
-        if (isNamed) {
-            contacts.addAll(
-                    WrittenContacts.in(Joining.formationOf(settings, self).source()));
+        if (hasListedContacts) {
+            contacts.addAll(ContactSourceReader.readStaticContacts(
+                    ClusterJoiner.formationSettings(settings, self).source()));
         }
         String referee = "muster.downing.keep-referee.";
-        contacts.addAll(AddressLine.read(merged.getString(referee + "host") + ":" + merged.getString(referee + "port"))
+        contacts.addAll(AddressLine.parse(merged.getString(referee + "host") + ":" + merged.getString(referee + "port"))
                 .contacts());
         return contacts;
     }
 
     /** The same for a node that hosts {@code types}, as it tells the other members by roles. */
     public static Config withTypes(Config config, List<EntityType<?>> types) {
-        return withRoles(config, TypeRoles.of(types));
+        return withRoles(config, TypeRoles.toRoles(types));
     }
 
-    private static Config withRoles(Config config, Collection<String> more) {
+    private static Config withRoles(Config config, Collection<String> addedRoles) {
         SortedSet<String> roles = new TreeSet<>(config.getStringList(ROLES));
-        roles.addAll(more);
+        roles.addAll(addedRoles);
         return config.withValue(ROLES, ConfigValueFactory.fromIterable(roles));
     }
 
-    /** The same for a node that writes to {@code journal}: only nodes of one journal join each other. */
-    public static Config withJournal(Config config, Hello.Journal journal) {
-        return config.withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journal.id()));
+    /** The same for a node that writes to {@code journalIdentity}: only nodes of one journal join each other. */
+    public static Config withJournal(Config config, Hello.JournalIdentity journalIdentity) {
+        return config.withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journalIdentity.id()));
     }
 
     // Whoever joins is told the value of every key it names, except below the sensitive paths: there are passwords.
-    private static final Map<String, Object> FIXED = Map.ofEntries(
+    private static final Map<String, Object> FIXED_SETTINGS = Map.ofEntries(
             Map.entry("pekko.actor.provider", "cluster"),
             Map.entry("pekko.actor.allow-java-serialization", "off"),
             Map.entry("pekko.remote.artery.enabled", "on"),
@@ -156,7 +161,7 @@ public final class NodeConfig {
                     "pekko.actor.serialization-identifiers",
                     Map.of("\"" + HelloSerializer.class.getName() + "\"", HelloSerializer.IDENTIFIER)));
 
-    private static Map<String, Object> plugins(NodeSettings.Storage.Store store) {
+    private static Map<String, Object> persistencePluginSettings(NodeSettings.Storage.Store store) {
         String path = "muster.persistence." + store.name().toLowerCase(Locale.ROOT);
         return Map.of(
                 "pekko.persistence.journal.plugin",
@@ -168,27 +173,27 @@ public final class NodeConfig {
     }
 
     /** Pekko adds its own logger to any others unless it is told not to. Who names some means those beside it. */
-    private static Config loggers(Config application, Config merged) {
+    private static Config loggerSettings(Config application, Config merged) {
         String key = "pekko.loggers";
         // The file may take them from elsewhere in it, or from the environment.
-        Config named = application.withFallback(merged.withoutPath(key)).resolve();
-        return named.hasPath(key)
+        Config configured = application.withFallback(merged.withoutPath(key)).resolve();
+        return configured.hasPath(key)
                 ? ConfigFactory.empty()
                 : ConfigFactory.parseMap(Map.of(key, List.of(PekkoLog.class.getName()), "pekko.use-slf4j", "off"));
     }
 
-    static Map<String, Object> tuned(ClusterTimings timings) {
+    static Map<String, Object> tunedDefaults(ClusterTimings timings) {
         String detector = "pekko.cluster.failure-detector.";
         Map<String, Object> values = new LinkedHashMap<>();
-        values.put("pekko.cluster.gossip-interval", millis(timings.gossipInterval()));
-        values.put("pekko.cluster.leader-actions-interval", millis(timings.gossipInterval()));
-        values.put("pekko.cluster.unreachable-nodes-reaper-interval", millis(timings.gossipInterval()));
-        values.put("pekko.cluster.periodic-tasks-initial-delay", millis(timings.gossipInterval()));
-        values.put("pekko.cluster.seed-node-timeout", millis(timings.seedTimeout()));
-        values.put("pekko.cluster.retry-unsuccessful-join-after", millis(timings.seedTimeout()));
-        values.put(detector + "heartbeat-interval", millis(timings.heartbeatInterval()));
-        values.put(detector + "expected-response-after", millis(timings.heartbeatInterval()));
-        values.put(detector + "acceptable-heartbeat-pause", millis(timings.acceptablePause()));
+        values.put("pekko.cluster.gossip-interval", formatMillis(timings.gossipInterval()));
+        values.put("pekko.cluster.leader-actions-interval", formatMillis(timings.gossipInterval()));
+        values.put("pekko.cluster.unreachable-nodes-reaper-interval", formatMillis(timings.gossipInterval()));
+        values.put("pekko.cluster.periodic-tasks-initial-delay", formatMillis(timings.gossipInterval()));
+        values.put("pekko.cluster.seed-node-timeout", formatMillis(timings.seedTimeout()));
+        values.put("pekko.cluster.retry-unsuccessful-join-after", formatMillis(timings.seedTimeout()));
+        values.put(detector + "heartbeat-interval", formatMillis(timings.heartbeatInterval()));
+        values.put(detector + "expected-response-after", formatMillis(timings.heartbeatInterval()));
+        values.put(detector + "acceptable-heartbeat-pause", formatMillis(timings.acceptablePause()));
         values.put("pekko.cluster.sharding.retry-interval", "500 ms");
         values.put("pekko.cluster.sharding.rebalance-interval", "1 s");
         values.put("pekko.cluster.sharding.coordinator-failure-backoff", "1 s");
@@ -196,7 +201,7 @@ public final class NodeConfig {
         // coordinator asks again.
         values.put("pekko.cluster.sharding.updating-state-timeout", "1 s");
         values.put("pekko.cluster.sharding.waiting-for-state-timeout", "1 s");
-        values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", millis(Callers.LIMIT));
+        values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");
@@ -207,7 +212,7 @@ public final class NodeConfig {
         return values;
     }
 
-    private static Map<String, Object> tls(TlsSettings tls) {
+    private static Map<String, Object> tlsSettings(TlsSettings tls) {
         String engine = "pekko.remote.artery.ssl.config-ssl-engine.";
         String password = tls.password().get();
         return Map.of(
@@ -231,7 +236,7 @@ public final class NodeConfig {
                 "on");
     }
 
-    private static String millis(Duration duration) {
+    private static String formatMillis(Duration duration) {
         return duration.toMillis() + " ms";
     }
 }

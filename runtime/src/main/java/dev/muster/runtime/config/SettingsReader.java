@@ -12,7 +12,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.TlsSettings;
-import dev.muster.sharding.delivery.RetentionReader;
+import dev.muster.sharding.delivery.ReplyRetentionReader;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.threads.BlockingLimits;
 import java.nio.file.Path;
@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 
 /** Puts the sources of settings on top of each other, refuses keys that nobody reads, and makes the values typed. */
 public final class SettingsReader {
-    private static final Logger log = OneLineLogger.of(SettingsReader.class);
+    private static final Logger LOG = OneLineLogger.of(SettingsReader.class);
     private static final String ROOT = "muster";
     private static final String DATA = ROOT + ".data";
-    private static final Set<String> PATHS = Set.of(
+    private static final Set<String> PATH_KEYS = Set.of(
             ROOT + ".discovery.file",
             ROOT + ".web-token-file",
             ROOT + ".tls.key-store",
@@ -42,23 +42,23 @@ public final class SettingsReader {
 
     private final Config reference;
     /** Every key with its default. */
-    private final SortedMap<String, ConfigValue> known;
+    private final SortedMap<String, ConfigValue> defaultsByKey;
 
     /** Knows the keys of {@code reference}, which holds every key with its default. */
     public SettingsReader(Config reference) {
         this.reference = reference;
-        this.known = known(reference);
+        this.defaultsByKey = collectDefaults(reference);
     }
 
     /** A reader of the keys of all modules on the class path. */
-    public static SettingsReader ofClassPath() {
+    public static SettingsReader fromClassPath() {
         Config reference = ConfigFactory.defaultReference();
         // That has the system properties on top, in which a list is a text. Only its default tells that it is a list.
         if (ConfigFactory.systemProperties().hasPath(ROOT)) {
             Config defaults = ConfigFactory.defaultReferenceUnresolved()
                     .withFallback(reference)
                     .resolve();
-            for (var setting : leaves(defaults).entrySet()) {
+            for (var setting : flattenMusterSettings(defaults).entrySet()) {
                 if (setting.getValue().valueType() == ConfigValueType.LIST) {
                     reference = reference.withValue(setting.getKey(), setting.getValue());
                 }
@@ -68,9 +68,9 @@ public final class SettingsReader {
     }
 
     /** The keys that exist, without those that only a system property has. */
-    static Set<String> keys() {
+    static Set<String> knownKeys() {
         Config others = ConfigFactory.systemProperties().withoutPath(ROOT); // a library's defaults may name them
-        return known(ConfigFactory.defaultReferenceUnresolved()
+        return collectDefaults(ConfigFactory.defaultReferenceUnresolved()
                         .withFallback(others)
                         .resolve())
                 .keySet();
@@ -83,66 +83,72 @@ public final class SettingsReader {
      *     what its key takes
      */
     public Config merge(Config builder, Config application, Map<String, String> environment) {
-        return merge(builder, application, environment, log::warn);
+        return merge(builder, application, environment, LOG::warn);
     }
 
     /** Like {@link #merge(Config, Config, Map)}, but passes the warnings about environment variables to {@code warnings} instead of the log. */
     Config merge(Config builder, Config application, Map<String, String> environment, Consumer<String> warnings) {
-        requireKnown(builder);
-        requireKnown(application);
+        requireKnownKeys(builder);
+        requireKnownKeys(application);
         Config explicit = builder.withFallback(application);
         EnvironmentSettings variables = new EnvironmentSettings(
                 environment,
-                known.keySet(),
-                leaves(builder).keySet(),
+                defaultsByKey.keySet(),
+                flattenMusterSettings(builder).keySet(),
                 () -> explicit.withFallback(reference).resolve());
-        Config set = explicit.withFallback(variables.values());
-        Config merged = set.withFallback(defaults(set)).resolve();
+        Config configured = explicit.withFallback(variables.values());
+        Config merged = configured.withFallback(defaultsFor(configured)).resolve();
         variables.warnings(merged).forEach(warnings);
-        return plain(merged);
+        return normalizeValues(merged);
     }
 
     /** Failure detection and downing have the profile of the node unless told otherwise. */
-    private Config defaults(Config set) {
-        String profile = WrittenValue.text(set.withFallback(reference).resolve().getString("muster.profile"));
-        ConfigValue same = ConfigValueFactory.fromAnyRef(profile.toLowerCase(Locale.ROOT), "muster.profile");
-        return reference.withValue("muster.swim.profile", same).withValue("muster.downing.profile", same);
+    private Config defaultsFor(Config configured) {
+        String profile = SettingParser.trimAndUnquote(
+                configured.withFallback(reference).resolve().getString("muster.profile"));
+        ConfigValue profileValue = ConfigValueFactory.fromAnyRef(profile.toLowerCase(Locale.ROOT), "muster.profile");
+        return reference
+                .withValue("muster.swim.profile", profileValue)
+                .withValue("muster.downing.profile", profileValue);
     }
 
     /** The same with every value of ours as its reader wants it, whoever that is. */
-    private Config plain(Config merged) {
-        Config plain = merged;
-        for (Map.Entry<String, ConfigValue> setting : leaves(merged).entrySet()) {
+    private Config normalizeValues(Config merged) {
+        Config normalized = merged;
+        for (Map.Entry<String, ConfigValue> setting :
+                flattenMusterSettings(merged).entrySet()) {
             String key = setting.getKey();
             ConfigValue value = setting.getValue();
-            Object read = read(key, value);
-            if (!String.valueOf(read).equals(String.valueOf(value.unwrapped()))) {
-                plain = plain.withValue(
-                        key, ConfigValueFactory.fromAnyRef(read, value.origin().description()));
+            Object parsed = parseValue(key, value);
+            if (!String.valueOf(parsed).equals(String.valueOf(value.unwrapped()))) {
+                normalized = normalized.withValue(
+                        key,
+                        ConfigValueFactory.fromAnyRef(parsed, value.origin().description()));
             }
         }
-        return plain;
+        return normalized;
     }
 
-    private Object read(String key, ConfigValue value) {
-        ConfigValue byDefault = known.get(key);
-        Object written = value.unwrapped();
-        if (byDefault == null || byDefault.equals(value) || key.contains("dispatcher.")) {
-            return written; // Pekko's thread pools take words for numbers
+    private Object parseValue(String key, ConfigValue value) {
+        ConfigValue defaultValue = defaultsByKey.get(key);
+        Object rawValue = value.unwrapped();
+        if (defaultValue == null || defaultValue.equals(value) || key.contains("dispatcher.")) {
+            return rawValue; // Pekko's thread pools take words for numbers
         }
         try {
             if (key.equals(DATA)) {
-                DataFolder folder = DataFolder.of(String.valueOf(written), String.valueOf(byDefault.unwrapped()));
-                if (!folder.warning().isEmpty()) {
-                    log.warn(folder.warning());
+                DataDirectory directory =
+                        DataDirectory.resolve(String.valueOf(rawValue), String.valueOf(defaultValue.unwrapped()));
+                if (!directory.warning().isEmpty()) {
+                    LOG.warn(directory.warning());
                 }
-                return folder.path();
+                return directory.path();
             } else if (key.endsWith(".password")) {
-                return String.valueOf(written).replaceAll("[\\r\\n]+$", "");
-            } else if (PATHS.contains(key)) {
-                return WrittenValue.path(String.valueOf(written));
+                return String.valueOf(rawValue).replaceAll("[\\r\\n]+$", "");
+            } else if (PATH_KEYS.contains(key)) {
+                return SettingParser.parsePath(String.valueOf(rawValue));
             }
-            Object read = WrittenValue.read(byDefault, written);
+            Object read = SettingParser.parse(defaultValue, rawValue);
             return key.equals("muster.downing.strategy") ? String.valueOf(read).toLowerCase(Locale.ROOT) : read;
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
@@ -158,16 +164,16 @@ public final class SettingsReader {
     public static NodeSettings read(Config merged, @Nullable TlsSettings builderTls) {
         try {
             Config muster = merged.getConfig(ROOT);
-            requireUnset(muster.getString("persistence.sqlite.file"));
-            MessageRoles.of(merged); // which checks muster.largest-message
-            RetentionReader.read(merged); // which checks muster.once
+            requireJournalFileUnset(muster.getString("persistence.sqlite.file"));
+            MessageRoles.limitRole(merged); // which checks muster.largest-message
+            ReplyRetentionReader.read(merged); // which checks muster.once
             BlockingLimits.read(merged);
             return new NodeSettings(
                     muster.getString("cluster-name"),
-                    network(muster, builderTls),
-                    oneOf(Profile.values(), muster, "profile"),
+                    readNetwork(muster, builderTls),
+                    readEnum(Profile.values(), muster, "profile"),
                     new NodeSettings.Storage(
-                            oneOf(NodeSettings.Storage.Store.values(), muster, "store"),
+                            readEnum(NodeSettings.Storage.Store.values(), muster, "store"),
                             Path.of(muster.getString("data"))),
                     new NodeSettings.Web(
                             muster.getString("web-host"),
@@ -181,14 +187,14 @@ public final class SettingsReader {
                             muster.getInt("weight"),
                             muster.getString("zone")));
         } catch (ConfigException e) {
-            throw new IllegalArgumentException(sentence(e), e);
+            throw new IllegalArgumentException(describe(e), e);
         }
     }
 
-    private static NodeSettings.Network network(Config muster, @Nullable TlsSettings builderTls) {
+    private static NodeSettings.Network readNetwork(Config muster, @Nullable TlsSettings builderTls) {
         List<String> seeds = muster.getStringList("seeds");
         if (builderTls != null && !muster.getString("tls.key-store").isEmpty()) {
-            log.warn(
+            LOG.warn(
                     "The settings muster.tls.* from [{}] have no effect, because the builder's tls(...) takes precedence",
                     muster.getValue("tls.key-store").origin().description());
         }
@@ -199,43 +205,45 @@ public final class SettingsReader {
                         muster.getString("bind-host"),
                         muster.getInt("bind-port")),
                 seeds,
-                discovery(muster),
+                readDiscovery(muster),
                 muster.getDuration("join-timeout"),
-                builderTls == null ? tls(muster.getConfig("tls")) : builderTls,
+                builderTls == null ? readTls(muster.getConfig("tls")) : builderTls,
                 muster.getBoolean("insecure"));
-        seeds.forEach(seed -> AddressLine.read(seed)
-                .faults()
-                .forEach(fault -> log.warn("no node can be found by one of the addresses: muster.seeds {}", fault)));
+        seeds.forEach(seed -> AddressLine.parse(seed)
+                .errors()
+                .forEach(fault ->
+                        LOG.warn("Ignoring a seed address that cannot identify a node: muster.seeds {}", fault)));
         return network;
     }
 
-    private static void requireUnset(String journalFile) {
+    private static void requireJournalFileUnset(String journalFile) {
         if (!journalFile.isEmpty()) {
             throw new IllegalArgumentException(
-                    "muster.persistence.sqlite.file cannot be set for a node, as its journal is"
-                            + " journal.db in the folder muster.data; set that one, was " + journalFile);
+                    "muster.persistence.sqlite.file cannot be set for a node, whose journal is "
+                            + "always journal.db in the directory muster.data; set muster.data instead, was "
+                            + journalFile);
         }
     }
 
     /** Whether a failed start shall show its stack trace. Asked when settings are at fault, so nothing else must matter. */
-    public static boolean wantsStacktrace(Config application, Map<String, String> environment) {
+    public static boolean isStacktraceEnabled(Config application, Map<String, String> environment) {
         String key = ROOT + ".stacktrace";
-        Map<String, String> fallback = Map.of(key, environment.getOrDefault(variable(key), "false"));
+        Map<String, String> fallback = Map.of(key, environment.getOrDefault(toVariableName(key), "false"));
         try {
-            Config asked = application
+            Config config = application
                     .withOnlyPath(key)
                     .withFallback(ConfigFactory.parseMap(fallback))
                     .resolve();
-            Object read = WrittenValue.read(
-                    ConfigValueFactory.fromAnyRef(false), asked.getValue(key).unwrapped());
-            return asked.withValue(key, ConfigValueFactory.fromAnyRef(read)).getBoolean(key);
+            Object read = SettingParser.parse(
+                    ConfigValueFactory.fromAnyRef(false), config.getValue(key).unwrapped());
+            return config.withValue(key, ConfigValueFactory.fromAnyRef(read)).getBoolean(key);
         } catch (ConfigException | IllegalArgumentException e) {
             return false;
         }
     }
 
     /** Says which key is at fault: the library names it without our root and behind the place it was found. */
-    private static String sentence(ConfigException e) {
+    private static String describe(ConfigException e) {
         String message = String.valueOf(e.getMessage());
         String origin = e.origin() == null ? "" : e.origin().description() + ": ";
         String fault = message.startsWith(origin) ? message.substring(origin.length()) : message;
@@ -244,24 +252,24 @@ public final class SettingsReader {
     }
 
     /** The constant that a setting names, in capitals or not. */
-    private static <E extends Enum<E>> E oneOf(E[] constants, Config muster, String key) {
+    private static <E extends Enum<E>> E readEnum(E[] constants, Config muster, String key) {
         String name = muster.getString(key);
         List<String> names = Arrays.stream(constants)
                 .map(each -> each.name().toLowerCase(Locale.ROOT))
                 .toList();
-        int at = names.indexOf(name.toLowerCase(Locale.ROOT));
-        if (at < 0) {
+        int index = names.indexOf(name.toLowerCase(Locale.ROOT));
+        if (index < 0) {
             int last = names.size() - 1;
             throw new IllegalArgumentException(ROOT + "." + key + " must be "
                     + String.join(", ", names.subList(0, last)) + " or " + names.get(last) + ", was " + name);
         }
-        return constants[at];
+        return constants[index];
     }
 
-    private static NodeSettings.Discovery discovery(Config muster) {
+    private static NodeSettings.Discovery readDiscovery(Config muster) {
         Config discovery = muster.getConfig("discovery");
         return new NodeSettings.Discovery(
-                oneOf(NodeSettings.Discovery.Method.values(), muster, "discovery.method"),
+                readEnum(NodeSettings.Discovery.Method.values(), muster, "discovery.method"),
                 discovery.getString("dns-name"),
                 discovery.getInt("dns-port"),
                 discovery.getString("file"),
@@ -269,7 +277,7 @@ public final class SettingsReader {
                 muster.getInt("initial-nodes"));
     }
 
-    private static @Nullable TlsSettings tls(Config tls) {
+    private static @Nullable TlsSettings readTls(Config tls) {
         String keyStore = tls.getString("key-store");
         String trustStore = tls.getString("trust-store");
         if (keyStore.isEmpty() != trustStore.isEmpty()) {
@@ -293,12 +301,12 @@ public final class SettingsReader {
                         certificate.isEmpty() ? null : Path.of(certificate));
     }
 
-    static String variable(String key) {
+    static String toVariableName(String key) {
         return key.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
     }
 
-    private static SortedMap<String, ConfigValue> known(Config reference) {
-        SortedMap<String, ConfigValue> known = leaves(reference);
+    private static SortedMap<String, ConfigValue> collectDefaults(Config reference) {
+        SortedMap<String, ConfigValue> known = flattenMusterSettings(reference);
         // Pekko adds these to every journal and snapshot store, so they are settings of ours too.
         for (String plugin : List.of("journal", "snapshot")) {
             String fallback =
@@ -316,16 +324,16 @@ public final class SettingsReader {
         return known;
     }
 
-    private void requireKnown(Config source) {
-        for (String key : leaves(source).keySet()) {
-            if (!known.containsKey(key)) {
+    private void requireKnownKeys(Config source) {
+        for (String key : flattenMusterSettings(source).keySet()) {
+            if (!defaultsByKey.containsKey(key)) {
                 throw new IllegalArgumentException("the setting " + key + " does not exist; did you mean "
-                        + Nearest.to(key, known.keySet()) + "?");
+                        + NameSuggester.closestMatch(key, defaultsByKey.keySet()) + "?");
             }
         }
     }
 
-    private static SortedMap<String, ConfigValue> leaves(Config source) {
+    private static SortedMap<String, ConfigValue> flattenMusterSettings(Config source) {
         SortedMap<String, ConfigValue> leaves = new TreeMap<>();
         if (source.hasPath(ROOT)) {
             source.getConfig(ROOT)

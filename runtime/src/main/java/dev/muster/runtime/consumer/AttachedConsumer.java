@@ -24,32 +24,32 @@ final class AttachedConsumer<V> {
 
     private final Node node;
     private final Sharding sharding;
-    private final Class<?> type;
+    private final Class<?> entityClass;
     private final String typeName;
     private final String key;
-    private final EventLog log;
+    private final EventLog eventLog;
     private final ExecutorService executor;
-    private final Target<V> target;
-    private final LongAdder failures = new LongAdder();
+    private final ConsumerTarget<V> target;
+    private final LongAdder failureCount = new LongAdder();
 
     AttachedConsumer(ConsumerDefinition<V> definition, Node node, Sharding sharding) {
         this.node = node;
         this.sharding = sharding;
-        this.type = definition.type();
-        this.typeName = sharding.storedName(type);
+        this.entityClass = definition.entityClass();
+        this.typeName = sharding.storedName(entityClass);
         this.key = definition.name() + "|" + typeName;
-        this.log = EventLog.of(node.system());
+        this.eventLog = EventLog.of(node.system());
         this.executor =
                 newExecutor(definition.name(), node.system().dynamicAccess().classLoader());
-        this.target = definition.target().apply(node, executor);
+        this.target = definition.targetFactory().apply(node, executor);
         node.system().classicSystem().registerOnTermination((Runnable) executor::shutdownNow);
     }
 
     /** A share runs one task at a time, so the pool needs no bound of its own. Idle threads end after a minute. */
     private static ExecutorService newExecutor(String name, ClassLoader classLoader) {
-        AtomicInteger threads = new AtomicInteger();
+        AtomicInteger threadCount = new AtomicInteger();
         return Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "muster-consumer-" + name + "-" + threads.incrementAndGet());
+            Thread thread = new Thread(task, "muster-consumer-" + name + "-" + threadCount.incrementAndGet());
             thread.setDaemon(true);
             thread.setContextClassLoader(classLoader);
             return thread;
@@ -69,8 +69,8 @@ final class AttachedConsumer<V> {
         return typeName;
     }
 
-    EventLog log() {
-        return log;
+    EventLog eventLog() {
+        return eventLog;
     }
 
     /** Returns the consumer's own threads, the only ones on which its user code runs. */
@@ -78,17 +78,17 @@ final class AttachedConsumer<V> {
         return executor;
     }
 
-    Target<V> target() {
+    ConsumerTarget<V> target() {
         return target;
     }
 
-    LongAdder failures() {
-        return failures;
+    LongAdder failureCount() {
+        return failureCount;
     }
 
-    List<Part> parts() {
-        return IntStream.range(0, Part.COUNT)
-                .mapToObj(share -> new Part(key, share))
+    List<ShareId> shareIds() {
+        return IntStream.range(0, ShareId.SHARE_COUNT)
+                .mapToObj(share -> new ShareId(key, share))
                 .toList();
     }
 
@@ -99,15 +99,16 @@ final class AttachedConsumer<V> {
     /** Decodes an event, which runs user code: its constructor and upcasts. */
     @SuppressWarnings("unchecked") // An entity type with events V decodes nothing else.
     EntityEvent<V> decode(EntityEvent<Object> stored) {
-        return stored.map(event -> (V) sharding.storedEvent(type, event));
+        return stored.map(event -> (V) sharding.storedEvent(entityClass, event));
     }
 
     LayoutElection newElection() {
         return new LayoutElection(
-                this::allMembersKnowStripes, node.system().settings().config().getBoolean("muster.keep-rollback"));
+                this::allMembersSupportStripes,
+                node.system().settings().config().getBoolean("muster.keep-rollback"));
     }
 
-    boolean allMembersKnowStripes() {
+    boolean allMembersSupportStripes() {
         for (Member member : Cluster.get(node.system()).state().getMembers()) {
             if (!member.hasRole(Consumers.STRIPES_ROLE)) {
                 return false;
@@ -117,10 +118,10 @@ final class AttachedConsumer<V> {
     }
 
     /** Collects the votes of all shares, or just the first one that names a layout. */
-    CompletionStage<List<Vote>> pollShares() {
+    CompletionStage<List<Vote>> collectVotes() {
         CompletableFuture<List<Vote>> result = new CompletableFuture<>();
-        List<CompletableFuture<Vote>> votes = parts().stream()
-                .map(part -> node.entity(ConsumerShare.class, part.id())
+        List<CompletableFuture<Vote>> votes = shareIds().stream()
+                .map(shareId -> node.entity(ConsumerShare.class, shareId.entityId())
                         .ask(new ConsumerShare.GetVote(), VOTE_TIMEOUT)
                         .handle((vote, failure) -> {
                             if (vote == Vote.RANGES || vote == Vote.STRIPES) {

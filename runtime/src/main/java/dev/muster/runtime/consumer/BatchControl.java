@@ -19,61 +19,61 @@ final class BatchControl {
         void run() throws Exception;
     }
 
-    private final BooleanSupplier mustStop;
-    private @Nullable EntityEvent<?> current;
-    private @Nullable Thread caller;
-    private @Nullable CompletableFuture<?> awaited;
+    private final BooleanSupplier shouldStop;
+    private @Nullable EntityEvent<?> currentEvent;
+    private @Nullable Thread callingThread;
+    private @Nullable CompletableFuture<?> awaitedStage;
     private @Nullable TimeoutException timeout;
     private @Nullable Runnable timeoutHook;
 
-    BatchControl(BooleanSupplier mustStop) {
-        this.mustStop = mustStop;
+    BatchControl(BooleanSupplier shouldStop) {
+        this.shouldStop = shouldStop;
     }
 
     /** Returns whether no further event may be started. */
-    boolean mustStop() {
-        return mustStop.getAsBoolean();
+    boolean shouldStop() {
+        return shouldStop.getAsBoolean();
     }
 
-    synchronized void begin(EntityEvent<?> event) {
-        current = event;
+    synchronized void beginEvent(EntityEvent<?> event) {
+        currentEvent = event;
         timeout = null;
     }
 
-    synchronized @Nullable EntityEvent<?> current() {
-        return current;
+    synchronized @Nullable EntityEvent<?> currentEvent() {
+        return currentEvent;
     }
 
-    /** Runs user code so that {@link #timeOut} can interrupt it. */
-    <T> T call(Callable<T> userCode) throws Exception {
-        setCaller(Thread.currentThread());
+    /** Runs user code so that {@link #abortWithTimeout} can interrupt it. */
+    <T> T callInterruptibly(Callable<T> userCode) throws Exception {
+        setCallingThread(Thread.currentThread());
         try {
             return userCode.call();
         } catch (Exception thrown) {
-            throw explain(thrown);
+            throw replaceWithTimeoutIfAborted(thrown);
         } finally {
-            clearCaller();
+            clearCallingThread();
             Thread.interrupted(); // An interrupt must not leak into the commit or the next event.
         }
     }
 
-    void run(Action userCode) throws Exception {
-        call(() -> {
+    void runInterruptibly(Action userCode) throws Exception {
+        callInterruptibly(() -> {
             userCode.run();
             return true;
         });
     }
 
-    /** Sets or removes an additional action of {@link #timeOut}. It runs on the share's thread and must not block. */
-    synchronized void onTimeOut(@Nullable Runnable hook) {
+    /** Sets or removes an additional action of {@link #abortWithTimeout}. It runs on the share's thread and must not block. */
+    synchronized void setTimeoutHook(@Nullable Runnable hook) {
         timeoutHook = hook;
     }
 
-    /** Returns a future that completes with the user's stage, or earlier with {@link #timeOut}. */
-    CompletableFuture<?> await(CompletionStage<?> stage) {
+    /** Returns a future that completes with the user's stage, or earlier with {@link #abortWithTimeout}. */
+    CompletableFuture<?> makeAbortable(CompletionStage<?> stage) {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         synchronized (this) {
-            awaited = result;
+            awaitedStage = result;
         }
         CompletionStage<?> unused = stage.handle(
                 (value, failure) -> failure == null ? result.complete(true) : result.completeExceptionally(failure));
@@ -84,15 +84,15 @@ final class BatchControl {
      * Abandons the stage of the current event, or interrupts its function. A function that ignores the interrupt keeps
      * the batch open, so that the event is never handled by two threads at once.
      */
-    void timeOut(TimeoutException reason) {
+    void abortWithTimeout(TimeoutException reason) {
         CompletableFuture<?> abandoned;
         Runnable hook;
         synchronized (this) {
             hook = timeoutHook;
             timeout = reason;
-            abandoned = caller == null ? awaited : null;
-            if (caller != null) {
-                caller.interrupt();
+            abandoned = callingThread == null ? awaitedStage : null;
+            if (callingThread != null) {
+                callingThread.interrupt();
             }
         }
         if (hook != null) {
@@ -103,17 +103,17 @@ final class BatchControl {
         }
     }
 
-    private synchronized void setCaller(Thread thread) {
-        caller = thread;
+    private synchronized void setCallingThread(Thread thread) {
+        callingThread = thread;
     }
 
-    private synchronized void clearCaller() {
-        if (Thread.currentThread().equals(caller)) {
-            caller = null;
+    private synchronized void clearCallingThread() {
+        if (Thread.currentThread().equals(callingThread)) {
+            callingThread = null;
         }
     }
 
-    private synchronized Exception explain(Exception thrown) {
+    private synchronized Exception replaceWithTimeoutIfAborted(Exception thrown) {
         if (timeout == null) {
             return thrown;
         }

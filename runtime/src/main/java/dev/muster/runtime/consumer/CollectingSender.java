@@ -24,7 +24,7 @@ final class CollectingSender<M> implements Sender {
     }
 
     /** Runs a consumer's function and returns what it has sent. */
-    static <V, M> List<M> collect(
+    static <V, M> List<M> collectMessages(
             BiConsumer<? super EntityEvent<V>, ? super Sender> function, EntityEvent<V> event, Converter<M> converter) {
         CollectingSender<M> sender = new CollectingSender<>(converter);
         try {

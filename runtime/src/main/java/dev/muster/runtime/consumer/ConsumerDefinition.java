@@ -12,36 +12,44 @@ import java.util.function.Function;
  * A consumer as it was given to the node's builder.
  *
  * @param name under which its offsets are stored
- * @param type of the entities whose events it reads
- * @param target creates the target from a started node and the consumer's threads
+ * @param entityClass of the entities whose events it reads
+ * @param targetFactory creates the target from a started node and the consumer's threads
  */
-public record ConsumerDefinition<V>(String name, Class<?> type, BiFunction<Node, Executor, Target<V>> target) {
-    private static final String NAME = "[A-Za-z0-9_.-]{1,100}";
+public record ConsumerDefinition<V>(
+        String name, Class<?> entityClass, BiFunction<Node, Executor, ConsumerTarget<V>> targetFactory) {
+    private static final String NAME_PATTERN = "[A-Za-z0-9_.-]{1,100}";
 
     /** Checks the name. */
     public ConsumerDefinition {
-        if (!name.matches(NAME)) {
+        if (!name.matches(NAME_PATTERN)) {
             throw new IllegalArgumentException(
                     "the name of a consumer must have 1 to 100 letters, digits, '_', '.' or '-', was [" + name + "]");
         }
     }
 
     /** Defines a consumer that sends messages to entities. */
-    public static <V> ConsumerDefinition<V> intoEntities(
-            String name, Class<?> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
+    public static <V> ConsumerDefinition<V> forEntities(
+            String name, Class<?> entityClass, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
         return new ConsumerDefinition<>(
-                name, type, (node, threads) -> new InTurn<>(threads, new IntoEntities<>(node, threads, function)));
+                name,
+                entityClass,
+                (node, executor) ->
+                        new SequentialTarget<>(executor, new EntityForwardingHandler<>(node, executor, function)));
     }
 
     /** Defines a consumer that writes to an SQL database. */
-    public static <V> ConsumerDefinition<V> intoSql(String name, Class<?> type, Sql<V> sql) {
-        return new ConsumerDefinition<>(name, type, (node, threads) -> new IntoSql<>(threads, sql));
+    public static <V> ConsumerDefinition<V> forSql(String name, Class<?> entityClass, Sql<V> sql) {
+        return new ConsumerDefinition<>(name, entityClass, (node, executor) -> new SqlTarget<>(executor, sql));
     }
 
     /** Defines a consumer that calls a function at least once for each event. */
-    public static <V> ConsumerDefinition<V> calling(
-            String name, Class<?> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
+    public static <V> ConsumerDefinition<V> forFunction(
+            String name,
+            Class<?> entityClass,
+            Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
         return new ConsumerDefinition<>(
-                name, type, (node, threads) -> new InTurn<>(threads, (batch, event) -> function.apply(event)));
+                name,
+                entityClass,
+                (node, executor) -> new SequentialTarget<>(executor, (batch, event) -> function.apply(event)));
     }
 }

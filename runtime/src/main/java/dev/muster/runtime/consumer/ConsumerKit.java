@@ -6,7 +6,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.bridge.Letter;
+import dev.muster.sharding.bridge.ForwardedMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,21 +47,21 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     public record Message(Class<?> type, String id, Request<?, ?> request) {}
 
     /** A database may have served other kits before. */
-    private final Part part = new Part("kit|" + UUID.randomUUID(), 0);
+    private final ShareId shareId = new ShareId("kit|" + UUID.randomUUID(), 0);
 
-    private final List<EntityEvent<V>> log = new ArrayList<>();
+    private final List<EntityEvent<V>> eventLog = new ArrayList<>();
     /** How many events of each entity the log has. */
-    private final Map<String, Integer> lengths = new HashMap<>();
+    private final Map<String, Integer> eventCountsByEntity = new HashMap<>();
 
     private final List<Message> sent;
-    private final Target<V> target;
-    private EventOffset reached = EventOffset.START;
+    private final ConsumerTarget<V> target;
+    private EventOffset currentOffset = EventOffset.START;
 
     /** Work for the caller's thread, which stands in for the consumer's own threads. */
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
-    private ConsumerKit(Function<Executor, Target<V>> target, List<Message> sent) {
-        this.target = target.apply(tasks::add);
+    private ConsumerKit(Function<Executor, ConsumerTarget<V>> targetFactory, List<Message> sent) {
+        this.target = targetFactory.apply(tasks::add);
         this.sent = sent;
     }
 
@@ -69,26 +69,27 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
         List<Message> sent = new ArrayList<>();
-        Set<String> counted = new HashSet<>();
-        InTurn.Handler<V> handler = (batch, event) -> {
-            List<Message> messages = CollectingSender.collect(function, event, ConsumerKit::message);
-            if (!messages.isEmpty() && counted.add(event.key())) {
+        Set<String> forwardedEventKeys = new HashSet<>();
+        SequentialTarget.EventHandler<V> eventHandler = (batch, event) -> {
+            List<Message> messages = CollectingSender.collectMessages(function, event, ConsumerKit::toValidatedMessage);
+            if (!messages.isEmpty() && forwardedEventKeys.add(event.key())) {
                 sent.addAll(messages);
             }
             return CompletableFuture.completedFuture(null);
         };
-        return new ConsumerKit<>(thread -> new InTurn<>(thread, handler), sent);
+        return new ConsumerKit<>(executor -> new SequentialTarget<>(executor, eventHandler), sent);
     }
 
     /** One that writes to an SQL database, with the transactions and tables that it has on a node. */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(Class<E> type, Sql<V> database) {
-        return new ConsumerKit<>(thread -> new IntoSql<>(thread, database), List.of());
+        return new ConsumerKit<>(executor -> new SqlTarget<>(executor, database), List.of());
     }
 
     /** One that does anything else, at least once. */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
-        return new ConsumerKit<>(thread -> new InTurn<>(thread, (batch, event) -> function.apply(event)), List.of());
+        return new ConsumerKit<>(
+                executor -> new SequentialTarget<>(executor, (batch, event) -> function.apply(event)), List.of());
     }
 
     /**
@@ -98,20 +99,20 @@ public final class ConsumerKit<E extends Entity<E>, V> {
      * @throws IllegalArgumentException when the entity has fewer events than before, as it was erased
      */
     @SuppressWarnings("unchecked") // an entity of the class E stores events V
-    public void read(EntityKit<E> source) {
-        String id = source.persistenceId();
-        List<Object> events = source.events();
-        int known = lengths.getOrDefault(id, 0);
-        if (events.size() < known) {
-            throw new IllegalArgumentException(
-                    "[" + id + "] had " + known + " events and has " + events.size() + " now; take a new ConsumerKit");
+    public void read(EntityKit<E> entityKit) {
+        String id = entityKit.persistenceId();
+        List<Object> events = entityKit.events();
+        int knownCount = eventCountsByEntity.getOrDefault(id, 0);
+        if (events.size() < knownCount) {
+            throw new IllegalArgumentException("[" + id + "] had " + knownCount + " events but now has " + events.size()
+                    + ", so it was erased; create a new ConsumerKit");
         }
-        for (int index = known; index < events.size(); index++) {
-            EventOffset offset = new EventOffset(Integer.toString(log.size() + 1));
-            log.add(new EntityEvent<>(id, index + 1L, source.now(), offset, (V) events.get(index)));
+        for (int index = knownCount; index < events.size(); index++) {
+            EventOffset offset = new EventOffset(Integer.toString(eventLog.size() + 1));
+            eventLog.add(new EntityEvent<>(id, index + 1L, entityKit.now(), offset, (V) events.get(index)));
         }
-        lengths.put(id, events.size());
-        catchUp();
+        eventCountsByEntity.put(id, events.size());
+        handlePendingEvents();
     }
 
     /**
@@ -121,8 +122,8 @@ public final class ConsumerKit<E extends Entity<E>, V> {
      * @throws IllegalStateException when the function fails, with the cause
      */
     public void restart() {
-        reached = EventOffset.START;
-        catchUp();
+        currentOffset = EventOffset.START;
+        handlePendingEvents();
     }
 
     /** All that the consumer has sent to entities so far, in order. */
@@ -130,47 +131,48 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         return List.copyOf(sent);
     }
 
-    private static <T extends Entity<T>> Message message(Class<T> type, String id, Request<T, ?> request) {
-        Letter.requireSendable(type, id, request);
+    private static <T extends Entity<T>> Message toValidatedMessage(Class<T> type, String id, Request<T, ?> request) {
+        ForwardedMessage.requireSendable(type, id, request);
         return new Message(type, id, request);
     }
 
-    private void catchUp() {
+    private void handlePendingEvents() {
         BatchControl control = new BatchControl(() -> false);
         try {
-            reached = await(target.open(part, reached, control), control);
+            currentOffset = runTasksUntilDone(target.readStartOffset(shareId, currentOffset, control), control);
         } catch (CompletionException failed) {
             throw new IllegalStateException(
-                    "the consumer has failed to read its offset: " + Failures.describe(failed),
-                    Failures.unwrap(failed));
+                    "the consumer failed to read its offset: " + ConsumerFailures.describe(failed),
+                    ConsumerFailures.unwrap(failed));
         }
-        int next = reached.equals(EventOffset.START) ? 0 : Integer.parseInt(reached.text());
-        while (next < log.size()) {
+        int next = currentOffset.equals(EventOffset.START) ? 0 : Integer.parseInt(currentOffset.text());
+        while (next < eventLog.size()) {
             List<EntityEvent<V>> events =
-                    List.copyOf(log.subList(next, Math.min(log.size(), next + ShareReader.MAX_BATCH_SIZE)));
-            Batch<V> batch = new Batch<>(part, 0, Layout.RANGES, reached, events, control);
-            Target.Outcome outcome = await(target.handle(batch), control);
-            reached = batch.offsetAfter(outcome.handled());
-            next += outcome.handled();
-            Throwable failure = outcome.failure();
+                    List.copyOf(eventLog.subList(next, Math.min(eventLog.size(), next + ShareReader.MAX_BATCH_SIZE)));
+            EventBatch<V> batch = new EventBatch<>(shareId, 0, ShareLayout.RANGES, currentOffset, events, control);
+            ConsumerTarget.BatchOutcome batchOutcome = runTasksUntilDone(target.handleBatch(batch), control);
+            currentOffset = batch.offsetAfter(batchOutcome.handledCount());
+            next += batchOutcome.handledCount();
+            Throwable failure = batchOutcome.failure();
             if (failure != null) {
                 throw new IllegalStateException(
-                        "the consumer has failed at the event [" + log.get(next).key() + "]: "
-                                + Failures.describe(failure),
+                        "the consumer failed to handle the event ["
+                                + eventLog.get(next).key() + "]: " + ConsumerFailures.describe(failure),
                         failure);
             }
         }
     }
 
     /** Runs the target's tasks on this thread until the stage completes. */
-    private <T> T await(CompletionStage<T> stage, BatchControl control) {
+    private <T> T runTasksUntilDone(CompletionStage<T> stage, BatchControl control) {
         CompletableFuture<T> result = stage.toCompletableFuture();
         CompletionStage<?> unused = result.whenComplete((value, failure) -> tasks.add(() -> {}));
         try {
             while (!result.isDone()) {
                 Runnable task = tasks.poll(1, TimeUnit.MINUTES);
                 if (task == null) {
-                    control.timeOut(new TimeoutException("its stage did not complete within a minute"));
+                    control.abortWithTimeout(
+                            new TimeoutException("the consumer's stage did not complete within a minute"));
                 } else {
                     task.run();
                 }

@@ -36,18 +36,18 @@ import org.slf4j.Logger;
  * or the log turns out to have nothing left to handle.
  */
 @Wire("muster-consumer")
-final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Progress> implements Drainable {
+final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.OffsetState> implements Drainable {
     private static final Logger LOG = OneLineLogger.of(ConsumerShare.class);
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
-    private static final int MAX_DOUBLINGS = 10;
+    private static final int MAX_BACKOFF_DOUBLINGS = 10;
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
     /** One minute at the same step is reported as a failure. */
     private static final int REPORTS_UNTIL_OVERDUE = 6;
     /** Five minutes at the same step end the attempt. The limit doubles each time, so slow work still finishes. */
     private static final int REPORTS_UNTIL_TIMEOUT = 30;
 
-    private static final String TRY_AGAIN = "try again";
+    private static final String RETRY_TIMER = "try again";
 
     private enum Phase {
         OPENING,
@@ -67,17 +67,17 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
      * @param run how often it was set back
      */
     @Wire("Progress")
-    record Progress(String offset, long run, boolean isPaused) {
-        Progress at(String reached) {
-            return new Progress(reached, run, isPaused);
+    record OffsetState(String offset, long run, boolean isPaused) {
+        OffsetState withOffset(String newOffset) {
+            return new OffsetState(newOffset, run, isPaused);
         }
 
-        Progress paused(boolean value) {
-            return new Progress(offset, run, value);
+        OffsetState withPaused(boolean paused) {
+            return new OffsetState(offset, run, paused);
         }
 
-        Progress setBack(long minRun) {
-            return new Progress(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused);
+        OffsetState resetToStart(long minRun) {
+            return new OffsetState(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused);
         }
     }
 
@@ -88,9 +88,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
      * @param failure why that failed last; none if it has not
      */
     @Wire("Report")
-    record Report(boolean isPaused, Optional<Instant> waitingSince, Optional<String> failure) {
+    record StatusReport(boolean isPaused, Optional<Instant> waitingSince, Optional<String> failure) {
         /** For how long the next event has waited. Clocks may differ. */
-        Duration lag(Instant now) {
+        Duration lagAt(Instant now) {
             Duration waited = Duration.between(waitingSince.orElse(now), now);
             return waited.isNegative() ? Duration.ZERO : waited;
         }
@@ -118,7 +118,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
 
     record GetRun() implements Command<Long> {}
 
-    record GetReport() implements Command<Report> {}
+    record GetReport() implements Command<StatusReport> {}
 
     /** Asks for the share's vote in the {@link LayoutElection}. */
     record GetVote() implements Command<Vote> {}
@@ -140,7 +140,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
     record TellReport() implements Command<Void> {}
 
     private final Consumers consumers;
-    private final Waiting<Void> waitingForRest = new Waiting<>();
+    private final Waiting<Void> idleWaiters = new Waiting<>();
     private @Nullable AttachedConsumer<?> consumer;
     private @Nullable LayoutElection election;
     private @Nullable ShareReader<?> reader;
@@ -149,42 +149,42 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
 
     private Phase phase = Phase.BACKING_OFF;
     private boolean isDraining;
-    private int failuresInRow;
+    private int consecutiveFailures;
     private @Nullable Failure failure;
     private @Nullable Instant waitingSince;
     /** The cause of the failure that is being piped back, for the log. Written by the consumer's threads. */
-    private final AtomicReference<@Nullable Throwable> cause = new AtomicReference<>();
+    private final AtomicReference<@Nullable Throwable> pendingCause = new AtomicReference<>();
 
     /** The event that was in progress at the last report. */
-    private @Nullable String watchedKey;
+    private @Nullable String lastSeenEventKey;
     /** Counts the reports since the phase or the event in progress last changed. */
     private int reportsWithoutProgress;
 
     /** Counts the timeouts since the offset last advanced. */
-    private int timeouts;
+    private int timeoutCount;
 
     ConsumerShare(Consumers consumers) {
-        super(new Progress(EventOffset.START.text(), 1, false));
+        super(new OffsetState(EventOffset.START.text(), 1, false));
         this.consumers = consumers;
         on(Wake.class, wake -> done());
         on(Pause.class, pause -> setPaused(true));
         on(Resume.class, resume -> setPaused(false));
-        on(Rest.class, rest -> rest());
-        on(SetBack.class, setBack -> setBack(0));
-        on(StartRun.class, start -> setBack(start.run()));
+        on(Rest.class, rest -> onAwaitIdle());
+        on(SetBack.class, setBack -> onReset(0));
+        on(StartRun.class, start -> onReset(start.run()));
         on(GetRun.class, get -> reply(state().run()));
-        on(GetReport.class, get -> reply(report()));
-        on(GetVote.class, get -> reply(election == null ? Vote.UNKNOWN : election.vote()));
+        on(GetReport.class, get -> reply(buildReport()));
+        on(GetVote.class, get -> reply(election == null ? Vote.UNKNOWN : election.currentVote()));
         on(Opened.class, this::onOpened);
         on(Read.class, this::onRead);
         on(Handled.class, this::onHandled);
         on(Failed.class, this::onFailed);
         on(TryAgain.class, again -> {
-            open(state());
+            openReader(state());
             return done();
         });
         on(TellReport.class, tell -> {
-            watch();
+            checkForStall();
             publishReport();
             return done();
         });
@@ -192,7 +192,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
 
     @Override
     protected void onActivate() {
-        open(state());
+        openReader(state());
         timers().every("report", REPORT_INTERVAL, new TellReport());
     }
 
@@ -212,147 +212,155 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
 
     @Override
     public void onStopped() {
-        consumers.left(id());
+        consumers.onShareStopped(id());
     }
 
     /** An earlier instance of this entity may have left an event in progress on this node. */
     private boolean isIdle() {
-        return phase != Phase.HANDLING && consumers.idle(id()).isDone();
+        return phase != Phase.HANDLING && consumers.whenShareIdle(id()).isDone();
     }
 
     private Effect<Void> setPaused(boolean isPaused) {
         if (reader != null) {
             reader.setHalted(isPaused || isDraining);
         }
-        handleIfReady(isPaused);
-        return save(state().paused(isPaused)).thenDone();
+        handleBatchIfReady(isPaused);
+        return save(state().withPaused(isPaused)).thenDone();
     }
 
-    private Effect<Void> rest() {
+    private Effect<Void> onAwaitIdle() {
         if (isIdle()) {
-            waitingForRest.replyAll(null);
+            idleWaiters.replyAll(null);
             return done();
         }
         if (phase != Phase.HANDLING) {
-            pipe(consumers.idle(id()), idle -> new Rest());
+            pipe(consumers.whenShareIdle(id()), idle -> new Rest());
         }
-        return replyLater(waitingForRest);
+        return replyLater(idleWaiters);
     }
 
-    private Effect<Void> setBack(long minRun) {
+    private Effect<Void> onReset(long minRun) {
         if (!state().isPaused() || !isIdle()) {
-            return reject("only a consumer that is paused can be set back");
+            return reject("a consumer must be paused and idle before it can be reset");
         }
-        Progress start = state().setBack(minRun);
-        failuresInRow = 0;
+        OffsetState start = state().resetToStart(minRun);
+        consecutiveFailures = 0;
         failure = null;
         waitingSince = null;
         election = null;
-        open(start);
+        openReader(start);
         return save(start).thenDone();
     }
 
-    private void open(Progress from) {
-        timers().cancel(TRY_AGAIN);
-        AttachedConsumer<?> attached = consumers.consumerOf(id());
+    private void openReader(OffsetState offsetState) {
+        timers().cancel(RETRY_TIMER);
+        AttachedConsumer<?> attached = consumers.findConsumerOfShare(id());
         consumer = attached;
         if (attached == null) {
-            consumers.misses(id());
-            backOff(new Failure(
-                    Phase.OPENING, null, "this node was started without this consumer; all nodes must have the same"));
+            consumers.logMissingConsumer(id());
+            closeReaderAndScheduleRetry(new Failure(
+                    Phase.OPENING,
+                    null,
+                    "this node was started without this consumer; register the same consumers on all nodes"));
             return;
         }
         if (election == null) {
             election = attached.newElection();
         }
-        long current = consumers.nextAttempt();
-        attempt = current;
-        reader = consumers.newReader(attached, id(), from, election);
-        enter(Phase.OPENING);
-        pipe(reader.open(), opened -> new Opened(current), failed -> new Failed(current, describe(failed)));
+        long currentAttempt = consumers.nextAttemptId();
+        attempt = currentAttempt;
+        reader = consumers.replaceReader(attached, id(), offsetState, election);
+        enterPhase(Phase.OPENING);
+        pipe(
+                reader.open(),
+                opened -> new Opened(currentAttempt),
+                failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
     }
 
     private Effect<Void> onOpened(Opened opened) {
         if (opened.attempt() == attempt) {
-            clearFailureOf(Phase.OPENING);
-            read();
+            clearFailureFromPhase(Phase.OPENING);
+            readNextBatch();
             publishReport();
         }
         return done();
     }
 
-    private void read() {
-        long current = attempt;
-        enter(Phase.READING);
-        pipe(reader().read(), time -> new Read(current, time), failed -> new Failed(current, describe(failed)));
+    private void readNextBatch() {
+        long currentAttempt = attempt;
+        enterPhase(Phase.READING);
+        pipe(
+                requireReader().readBatch(),
+                time -> new Read(currentAttempt, time),
+                failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
     }
 
-    private Effect<Void> onRead(Read events) {
-        if (events.attempt() == attempt) {
-            clearFailureOf(Phase.READING);
-            enter(Phase.READY);
-            waitingSince = events.firstStoredAt();
-            handleIfReady(state().isPaused());
+    private Effect<Void> onRead(Read read) {
+        if (read.attempt() == attempt) {
+            clearFailureFromPhase(Phase.READING);
+            enterPhase(Phase.READY);
+            waitingSince = read.firstStoredAt();
+            handleBatchIfReady(state().isPaused());
         }
         return done();
     }
 
-    private void handleIfReady(boolean isPaused) {
+    private void handleBatchIfReady(boolean isPaused) {
         if (phase == Phase.READY && !isPaused && !isDraining) {
-            long current = attempt;
-            enter(Phase.HANDLING);
+            long currentAttempt = attempt;
+            enterPhase(Phase.HANDLING);
             pipe(
-                    reader().handle(),
-                    outcome -> new Handled(
-                            current,
-                            Optional.ofNullable(outcome.reached()).map(EventOffset::text),
-                            Optional.ofNullable(outcome.failure()).map(this::describe)));
+                    requireReader().handleBatch(),
+                    batchOutcome -> new Handled(
+                            currentAttempt,
+                            Optional.ofNullable(batchOutcome.newOffset()).map(EventOffset::text),
+                            Optional.ofNullable(batchOutcome.failure()).map(this::rememberAndDescribe)));
         }
         publishReport();
     }
 
-    private Effect<Void> onHandled(Handled events) {
-        if (events.attempt() != attempt) {
+    private Effect<Void> onHandled(Handled handled) {
+        if (handled.attempt() != attempt) {
             return done();
         }
-        waitingForRest.replyAll(null);
-        EntityEvent<?> next = reader().next();
-        if (events.reached().isPresent()) {
-            failuresInRow = 0;
+        idleWaiters.replyAll(null);
+        EntityEvent<?> next = requireReader().nextUnhandledEvent();
+        if (handled.reached().isPresent()) {
+            consecutiveFailures = 0;
             // Only the last timeout can belong to the event at which the batch has failed.
-            timeouts = events.failure().isPresent() ? Math.min(timeouts, 1) : 0;
-            clearFailureOf(Phase.HANDLING);
+            timeoutCount = handled.failure().isPresent() ? Math.min(timeoutCount, 1) : 0;
+            clearFailureFromPhase(Phase.HANDLING);
         }
-        if (events.failure().isPresent()) {
+        if (handled.failure().isPresent()) {
             String key = next == null ? null : next.key();
-            String step = key == null ? "Failed to start" : "Failed to handle the event [" + key + "]";
-            fail(key, step + ": " + events.failure().get());
+            String failedStep = key == null ? "Failed to start" : "Failed to handle the event [" + key + "]";
+            recordFailureAndBackOff(key, failedStep + ": " + handled.failure().get());
         } else {
             waitingSince = next == null ? null : waitingSince;
-            read();
+            readNextBatch();
             publishReport();
         }
-        return events.reached().isPresent()
-                ? save(state().at(events.reached().get())).thenDone()
+        return handled.reached().isPresent()
+                ? save(state().withOffset(handled.reached().get())).thenDone()
                 : done();
     }
 
     private Effect<Void> onFailed(Failed failed) {
         if (failed.attempt() == attempt) {
-            String step = phase == Phase.OPENING ? "Failed to read the offset" : "Failed to read the event log";
-            fail(null, step + ": " + failed.reason());
+            String failedStep = phase == Phase.OPENING ? "Failed to read the offset" : "Failed to read the event log";
+            recordFailureAndBackOff(null, failedStep + ": " + failed.reason());
         }
         return done();
     }
 
-    private String describe(Throwable thrown) {
-        cause.set(thrown);
-        return Failures.describe(thrown);
+    private String rememberAndDescribe(Throwable thrown) {
+        pendingCause.set(thrown);
+        return ConsumerFailures.describe(thrown);
     }
 
-    private void fail(@Nullable String eventKey, String reason) {
-        Objects.requireNonNull(consumer).failures().increment();
-        Throwable thrown = cause.getAndSet(null);
+    private void recordFailureAndBackOff(@Nullable String eventKey, String reason) {
+        Objects.requireNonNull(consumer).failureCount().increment();
+        Throwable thrown = pendingCause.getAndSet(null);
         if (failure == null || !failure.reason().equals(reason)) {
             try {
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
@@ -360,95 +368,101 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Pro
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason);
             }
         }
-        backOff(new Failure(phase, eventKey, reason));
+        closeReaderAndScheduleRetry(new Failure(phase, eventKey, reason));
     }
 
-    private void backOff(Failure latest) {
-        failure = latest;
+    private void closeReaderAndScheduleRetry(Failure newFailure) {
+        failure = newFailure;
         attempt = 0;
         reader = null;
-        enter(Phase.BACKING_OFF);
-        consumers.close(id());
-        Duration delay = MIN_BACKOFF.multipliedBy(1L << Math.min(failuresInRow, MAX_DOUBLINGS));
-        failuresInRow++;
-        timers().after(TRY_AGAIN, delay.compareTo(MAX_BACKOFF) < 0 ? delay : MAX_BACKOFF, new TryAgain());
+        enterPhase(Phase.BACKING_OFF);
+        consumers.closeReader(id());
+        Duration delay = MIN_BACKOFF.multipliedBy(1L << Math.min(consecutiveFailures, MAX_BACKOFF_DOUBLINGS));
+        consecutiveFailures++;
+        timers().after(RETRY_TIMER, delay.compareTo(MAX_BACKOFF) < 0 ? delay : MAX_BACKOFF, new TryAgain());
         publishReport();
     }
 
-    private void clearFailureOf(Phase passed) {
-        if (failure != null && failure.phase() == passed) {
+    private void clearFailureFromPhase(Phase completedPhase) {
+        if (failure != null && failure.phase() == completedPhase) {
             failure = null;
             LOG.info("The consumer share [{}] has recovered", id());
         }
     }
 
-    private void enter(Phase next) {
-        phase = next;
-        watchedKey = null;
+    private void enterPhase(Phase nextPhase) {
+        phase = nextPhase;
+        lastSeenEventKey = null;
         reportsWithoutProgress = 0;
     }
 
     /** Runs at every report, and notices steps that neither succeed nor fail. */
-    private void watch() {
-        String key = keyInProgress();
-        reportsWithoutProgress = Objects.equals(key, watchedKey) ? reportsWithoutProgress + 1 : 0;
-        watchedKey = key;
+    private void checkForStall() {
+        String key = eventKeyInProgress();
+        reportsWithoutProgress = Objects.equals(key, lastSeenEventKey) ? reportsWithoutProgress + 1 : 0;
+        lastSeenEventKey = key;
         if (phase == Phase.READING && reportsWithoutProgress > 1) {
             // The log sends no signal when it is healthy and has no events, so a quiet interval stands in for one.
-            clearFailureOf(Phase.READING);
-            clearFailureOf(Phase.HANDLING);
-            failuresInRow = 0;
+            clearFailureFromPhase(Phase.READING);
+            clearFailureFromPhase(Phase.HANDLING);
+            consecutiveFailures = 0;
             waitingSince = null;
         }
-        if (isOverdue() && reportsWithoutProgress == REPORTS_UNTIL_OVERDUE) {
+        if (isCurrentStepOverdue() && reportsWithoutProgress == REPORTS_UNTIL_OVERDUE) {
             LOG.warn("The consumer share [{}] is stalled: [{}]", id(), overdueReason());
         }
-        if (isOverdue() && reportsWithoutProgress >= REPORTS_UNTIL_TIMEOUT << Math.min(timeouts, MAX_DOUBLINGS)) {
-            timeouts++;
+        if (isCurrentStepOverdue()
+                && reportsWithoutProgress >= REPORTS_UNTIL_TIMEOUT << Math.min(timeoutCount, MAX_BACKOFF_DOUBLINGS)) {
+            timeoutCount++;
             long minutes = REPORT_INTERVAL.multipliedBy(reportsWithoutProgress).toMinutes();
-            reader().timeOut(new TimeoutException("it did not complete within " + minutes + " minutes"));
+            requireReader()
+                    .abortWithTimeout(new TimeoutException("the call did not complete within " + minutes + " minutes"));
         }
     }
 
-    private @Nullable String keyInProgress() {
-        EntityEvent<?> event = phase == Phase.HANDLING ? reader().current() : null;
+    private @Nullable String eventKeyInProgress() {
+        EntityEvent<?> event = phase == Phase.HANDLING ? requireReader().currentEvent() : null;
         return event == null ? null : event.key();
     }
 
-    private boolean isOverdue() {
+    private boolean isCurrentStepOverdue() {
         return (phase == Phase.OPENING || phase == Phase.HANDLING)
                 && reportsWithoutProgress >= REPORTS_UNTIL_OVERDUE
-                && Objects.equals(watchedKey, keyInProgress());
+                && Objects.equals(lastSeenEventKey, eventKeyInProgress());
     }
 
     private String overdueReason() {
-        return watchedKey == null
-                ? "Waiting for more than a minute to start: the database does not answer, or an earlier call blocks"
-                : "Handling the event [" + watchedKey + "] for more than a minute: the function blocks, its stage does"
-                        + " not complete, or the database does not answer";
+        return lastSeenEventKey == null
+                ? "Waiting for more than a minute to start: the database is not responding, or an "
+                        + "earlier call is still blocked"
+                : "Handling the event [" + lastSeenEventKey
+                        + "] for more than a minute: the function blocks, its stage does not complete, or the "
+                        + "database is not responding";
     }
 
-    private Report report() {
-        return new Report(state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(currentFailure()));
+    private StatusReport buildReport() {
+        return new StatusReport(
+                state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(currentFailure()));
     }
 
     private @Nullable String currentFailure() {
-        if (isOverdue()) {
+        if (isCurrentStepOverdue()) {
             return overdueReason();
         }
         if (failure == null) {
             return null;
         }
         String key = failure.eventKey();
-        boolean isPastEvent = key != null && phase == Phase.HANDLING && reader().isPast(key);
+        boolean isPastEvent =
+                key != null && phase == Phase.HANDLING && requireReader().hasMovedPastEvent(key);
         return isPastEvent ? null : failure.reason();
     }
 
     private void publishReport() {
-        consumers.reported(id(), report());
+        consumers.onShareReport(id(), buildReport());
     }
 
-    private ShareReader<?> reader() {
+    private ShareReader<?> requireReader() {
         if (reader == null) {
             throw new AssertionError("[" + id() + "] is " + phase + " without a reader");
         }

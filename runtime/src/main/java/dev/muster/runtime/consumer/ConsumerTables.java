@@ -38,27 +38,27 @@ final class ConsumerTables {
     }
 
     /** Creates the missing tables. Ends the current transaction. */
-    void createIfMissing() throws SQLException {
-        createIfMissing("muster_consumer", CREATE_OFFSETS);
-        createIfMissing("muster_consumed", CREATE_EVENTS);
+    void createTablesIfMissing() throws SQLException {
+        createTableIfMissing("muster_consumer", CREATE_OFFSETS);
+        createTableIfMissing("muster_consumed", CREATE_EVENTS);
     }
 
-    private void createIfMissing(String table, String creation) throws SQLException {
-        if (exists(table)) {
+    private void createTableIfMissing(String table, String createStatement) throws SQLException {
+        if (tableExists(table)) {
             return;
         }
         try (Statement statement = connection.createStatement()) {
-            statement.execute(creation);
+            statement.execute(createStatement);
             connection.commit();
         } catch (SQLException failed) {
             connection.rollback();
-            if (!exists(table)) { // Otherwise another share has just created it.
+            if (!tableExists(table)) { // Otherwise another share has just created it.
                 throw failed;
             }
         }
     }
 
-    private boolean exists(String table) throws SQLException {
+    private boolean tableExists(String table) throws SQLException {
         try {
             return query("SELECT consumer, 0 FROM " + table + " WHERE 1 = 0").isEmpty();
         } catch (SQLException missing) {
@@ -72,74 +72,74 @@ final class ConsumerTables {
      * Returns the value of the {@code consumer} column: the consumer's name, or its hash if the database cannot store
      * the letters of the entity type. Must be called before the transaction has written anything.
      */
-    String keyOf(String consumer) throws SQLException {
-        if (isPortable(consumer)) {
+    String resolveConsumerKey(String consumer) throws SQLException {
+        if (isPrintableAscii(consumer)) {
             return consumer;
         }
-        String hash = ShortName.hashed(consumer);
+        String hash = NameShortener.hashName(consumer);
         try {
-            if (!shares(hash).isEmpty()) {
+            if (!queryShareRows(hash).isEmpty()) {
                 return hash;
             }
-            List<Row> unused = shares(consumer);
+            List<Row> unused = queryShareRows(consumer);
             return consumer;
         } catch (SQLException failed) {
-            if (isUnstorableText(failed)) {
+            if (isUnstorableTextError(failed)) {
                 return hash;
             }
             throw failed;
         } finally {
-            endReading();
+            endReadTransaction();
         }
     }
 
     /** Deletes all rows of a consumer. */
-    void delete(String key) throws SQLException {
-        for (Row share : shares(key)) {
+    void deleteConsumerRows(String key) throws SQLException {
+        for (Row share : queryShareRows(key)) {
             requireSameConsumer(key, share.text());
         }
-        endReading();
+        endReadTransaction();
         update("DELETE FROM muster_consumer WHERE consumer = ?", key);
         update("DELETE FROM muster_consumed WHERE consumer = ?", key);
     }
 
-    private List<Row> shares(String key) throws SQLException {
+    private List<Row> queryShareRows(String key) throws SQLException {
         return query("SELECT consumer, share FROM muster_consumer WHERE consumer = ?", key);
     }
 
     /** SQLite does not wait for the write lock in a transaction that has already read, so writes start a new one. */
-    void endReading() throws SQLException {
+    void endReadTransaction() throws SQLException {
         connection.rollback();
     }
 
     /** Fails if the database's collation has matched the row of another consumer. */
-    static void requireSameConsumer(String key, String found) throws SQLException {
-        if (!found.equals(key)) {
-            throw new SQLException("the database treats the consumers [" + key + "] and [" + found
+    static void requireSameConsumer(String key, String foundKey) throws SQLException {
+        if (!foundKey.equals(key)) {
+            throw new SQLException("the database treats the consumers [" + key + "] and [" + foundKey
                     + "] as the same; give this consumer a name that differs in more than its case");
         }
     }
 
     /** Returns whether the text is printable ASCII, which every character set can store. */
-    static boolean isPortable(String text) {
+    static boolean isPrintableAscii(String text) {
         return text.chars().allMatch(character -> character >= ' ' && character <= '~');
     }
 
     /** Returns whether a statement has failed because of its text, as opposed to a fault that a retry may overcome. */
-    static boolean isUnstorableText(SQLException failure) {
-        return hasStateClass(failure, "22")
-                || (hasStateClass(failure, "HY") && MYSQL_CHARSET_ERRORS.contains(failure.getErrorCode()));
+    static boolean isUnstorableTextError(SQLException failure) {
+        return hasSqlStateClass(failure, "22")
+                || (hasSqlStateClass(failure, "HY") && MYSQL_CHARSET_ERRORS.contains(failure.getErrorCode()));
     }
 
-    static boolean hasStateClass(SQLException failure, String prefix) {
+    static boolean hasSqlStateClass(SQLException failure, String prefix) {
         String state = failure.getSQLState();
         return state != null && state.startsWith(prefix);
     }
 
     /** Runs a query that selects a text and a number. */
-    List<Row> query(String sql, Object... values) throws SQLException {
+    List<Row> query(String sql, Object... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            bind(statement, values);
+            bindParameters(statement, parameters);
             List<Row> rows = new ArrayList<>();
             try (ResultSet result = statement.executeQuery()) {
                 while (result.next()) {
@@ -150,16 +150,16 @@ final class ConsumerTables {
         }
     }
 
-    int update(String sql, Object... values) throws SQLException {
+    int update(String sql, Object... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            bind(statement, values);
+            bindParameters(statement, parameters);
             return statement.executeUpdate();
         }
     }
 
-    private static void bind(PreparedStatement statement, Object[] values) throws SQLException {
-        for (int i = 0; i < values.length; i++) {
-            statement.setObject(i + 1, values[i]);
+    private static void bindParameters(PreparedStatement statement, Object[] parameters) throws SQLException {
+        for (int i = 0; i < parameters.length; i++) {
+            statement.setObject(i + 1, parameters[i]);
         }
     }
 }

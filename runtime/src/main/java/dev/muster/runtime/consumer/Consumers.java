@@ -32,72 +32,75 @@ import org.slf4j.Logger;
 /** The consumers of one node. Thread safe. */
 public final class Consumers {
     /** The role of a member that can run consumers whose shares are stripes of slices. */
-    public static final String STRIPES_ROLE = MembershipView.OWN_ROLES + "consumer-stripes";
+    public static final String STRIPES_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-stripes";
 
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
     /** A share that has said nothing for so long is not here any more. */
-    private static final Duration LATEST_REPORT = Duration.ofSeconds(30);
+    private static final Duration REPORT_EXPIRY = Duration.ofSeconds(30);
 
-    private static final EntitySettings SETTINGS =
+    private static final EntitySettings SHARE_SETTINGS =
             EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30)).withRemember(Remember.ENTITIES);
 
     private final List<ConsumerDefinition<?>> definitions;
     private final Map<String, ShareReader<?>> readers = new ConcurrentHashMap<>();
-    private final Map<String, Reported> reports = new ConcurrentHashMap<>();
-    private final AtomicLong attempts = new AtomicLong();
+    private final Map<String, TimestampedReport> reports = new ConcurrentHashMap<>();
+    private final AtomicLong attemptCounter = new AtomicLong();
     /** Those whose shares have come here in vain. */
-    private final Set<String> missing = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedMissingConsumers = ConcurrentHashMap.newKeySet();
     /** By their names; empty until there is a node. */
-    private volatile Map<String, AttachedConsumer<?>> attached = Map.of();
+    private volatile Map<String, AttachedConsumer<?>> consumersByName = Map.of();
 
-    private record Reported(ConsumerShare.Report report, long atNanos) {}
+    private record TimestampedReport(ConsumerShare.StatusReport statusReport, long atNanos) {}
 
     public Consumers(List<ConsumerDefinition<?>> definitions) {
         this.definitions = List.copyOf(definitions);
     }
 
     /** The entities that consumers are made of; none if there are no consumers. */
-    public List<EntityType<?>> types() {
+    public List<EntityType<?>> entityTypes() {
         return definitions.isEmpty()
                 ? List.of()
                 : List.of(
-                        new EntityType<>(ConsumerShare.class, () -> new ConsumerShare(this), SETTINGS),
+                        new EntityType<>(ConsumerShare.class, () -> new ConsumerShare(this), SHARE_SETTINGS),
                         EntityType.of(Forwarder.class, Forwarder::new));
     }
 
     /** Connects the consumers to their node before it joins. Fails if the node lacks one of their entity types. */
     public void attach(Node node, Sharding sharding) {
-        Map<String, AttachedConsumer<?>> all = new LinkedHashMap<>();
+        Map<String, AttachedConsumer<?>> byName = new LinkedHashMap<>();
         for (ConsumerDefinition<?> definition : definitions) {
-            String typeName = sharding.storedName(definition.type());
+            String typeName = sharding.storedName(definition.entityClass());
             if (node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA) {
-                requireFence(CassandraSettings.from(node.system().settings().config()), definition.name(), typeName);
+                requireFencedWrites(
+                        CassandraSettings.from(node.system().settings().config()), definition.name(), typeName);
             }
-            all.put(definition.name(), new AttachedConsumer<>(definition, node, sharding));
+            byName.put(definition.name(), new AttachedConsumer<>(definition, node, sharding));
         }
-        attached = all;
+        consumersByName = byName;
     }
 
     /** Events that count elsewhere must not be replaced by others. */
-    static void requireFence(CassandraSettings store, String name, String typeName) {
-        if (!store.isEachWriteFenced(typeName)) {
+    static void requireFencedWrites(CassandraSettings cassandraSettings, String name, String typeName) {
+        if (!cassandraSettings.isEachWriteFenced(typeName)) {
             throw new IllegalArgumentException("the consumer [" + name + "] cannot read the events of " + typeName
-                    + ": muster.persistence.cassandra.stale-writes-found-at-recovery lets a former owner's writes take the place of"
-                    + " acknowledged ones; take the type off that list");
+                    + ": the type is listed in muster.persistence.cassandra.stale-writes-found-at-recovery, "
+                    + "which lets a former owner overwrite acknowledged events; remove the type from that list");
         }
     }
 
     /** Sees to it that all shares are at work somewhere. From then on they come by themselves wherever they are needed. */
-    public void start(Node node) {
-        attached.values()
-                .forEach(consumer ->
-                        consumer.parts().forEach(part -> wake(node, node.entity(ConsumerShare.class, part.id()))));
+    public void activateShares(Node node) {
+        consumersByName
+                .values()
+                .forEach(consumer -> consumer.shareIds()
+                        .forEach(shareId ->
+                                activateWithRetry(node, node.entity(ConsumerShare.class, shareId.entityId()))));
     }
 
-    private static void wake(Node node, EntityRef<ConsumerShare> share) {
+    private static void activateWithRetry(Node node, EntityRef<ConsumerShare> share) {
         CompletionStage<?> unused = share.ask(new ConsumerShare.Wake()).whenComplete((done, failure) -> {
             if (failure != null && !node.system().whenTerminated().isCompleted()) {
-                CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> wake(node, share));
+                CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> activateWithRetry(node, share));
             }
         });
     }
@@ -107,50 +110,54 @@ public final class Consumers {
      *
      * @throws IllegalArgumentException if the node was not started with it
      */
-    public EventConsumer consumer(Node node, String name) {
-        AttachedConsumer<?> consumer = attached.get(name);
+    public EventConsumer getConsumer(Node node, String name) {
+        AttachedConsumer<?> consumer = consumersByName.get(name);
         if (consumer == null) {
-            throw new IllegalArgumentException(
-                    "this node has no consumer [" + name + "], only " + attached.keySet() + "; add it at the start");
+            throw new IllegalArgumentException("this node has no consumer [" + name + "], only "
+                    + consumersByName.keySet() + "; register it with Node.Builder.consumer");
         }
         return new EventConsumer(node, consumer);
     }
 
     /** Returns the consumer that a share belongs to, or null if this node was started without it. */
     @Nullable
-    AttachedConsumer<?> consumerOf(String shareId) {
-        AttachedConsumer<?> consumer = attached.get(shareId.substring(0, shareId.indexOf('|')));
+    AttachedConsumer<?> findConsumerOfShare(String shareId) {
+        AttachedConsumer<?> consumer = consumersByName.get(shareId.substring(0, shareId.indexOf('|')));
         return consumer != null && consumer.key().equals(shareId.substring(0, shareId.lastIndexOf('|')))
                 ? consumer
                 : null;
     }
 
     /** Replaces the reader of a share. The new one waits for the work of the previous one. */
-    ShareReader<?> newReader(
-            AttachedConsumer<?> consumer, String shareId, ConsumerShare.Progress from, LayoutElection election) {
-        close(shareId);
+    ShareReader<?> replaceReader(
+            AttachedConsumer<?> consumer,
+            String shareId,
+            ConsumerShare.OffsetState offsetState,
+            LayoutElection election) {
+        closeReader(shareId);
         int share = Integer.parseInt(shareId.substring(shareId.lastIndexOf('|') + 1));
-        ShareReader<?> reader = new ShareReader<>(consumer, share, from, election, idle(shareId));
+        ShareReader<?> reader = new ShareReader<>(consumer, share, offsetState, election, whenShareIdle(shareId));
         readers.put(shareId, reader);
         return reader;
     }
 
     /** A share has come here whose consumer this node does not have. */
-    void misses(String shareId) {
+    void logMissingConsumer(String shareId) {
         String consumer = shareId.substring(0, shareId.lastIndexOf('|'));
-        if (missing.add(consumer)) {
+        if (loggedMissingConsumers.add(consumer)) {
             LOG.info(
-                    "This node was started without the consumer [{}], which rests here, and goes on where it was when it is there again",
+                    "This node was started without the consumer [{}]. Its shares on this node are "
+                            + "idle and will resume from their stored offsets once the consumer is registered again",
                     consumer);
         }
     }
 
-    long nextAttempt() {
-        return attempts.incrementAndGet();
+    long nextAttemptId() {
+        return attemptCounter.incrementAndGet();
     }
 
     /** Stops the reader of a share after the event in progress. */
-    void close(String shareId) {
+    void closeReader(String shareId) {
         ShareReader<?> reader = readers.get(shareId);
         if (reader != null) {
             reader.close();
@@ -158,52 +165,52 @@ public final class Consumers {
     }
 
     /** Returns a future that completes when this node has finished the share's work, even that of earlier instances. */
-    CompletableFuture<?> idle(String shareId) {
+    CompletableFuture<?> whenShareIdle(String shareId) {
         ShareReader<?> reader = readers.get(shareId);
         return reader == null
                 ? CompletableFuture.completedFuture(null)
-                : reader.idle().toCompletableFuture();
+                : reader.whenIdle().toCompletableFuture();
     }
 
     /** A share of this node says how it is doing. */
-    void reported(String shareId, ConsumerShare.Report report) {
-        reports.put(shareId, new Reported(report, System.nanoTime()));
+    void onShareReport(String shareId, ConsumerShare.StatusReport statusReport) {
+        reports.put(shareId, new TimestampedReport(statusReport, System.nanoTime()));
     }
 
     /** A share has left this node. */
-    void left(String shareId) {
-        close(shareId);
+    void onShareStopped(String shareId) {
+        closeReader(shareId);
         reports.remove(shareId);
     }
 
     /** For how many seconds the oldest event has waited that a share on this node is to handle, by consumer. */
-    public SortedMap<String, Double> lagSeconds() {
+    public SortedMap<String, Double> lagSecondsByConsumer() {
         Instant now = Instant.now();
-        return figures(report -> report.lag(now).toMillis() / 1000.0, Math::max);
+        return aggregateReports(statusReport -> statusReport.lagAt(now).toMillis() / 1000.0, Math::max);
     }
 
     /** How many shares on this node stand still because of a failure, by consumer. */
-    public SortedMap<String, Double> failing() {
-        return figures(report -> report.failure().isPresent() ? 1 : 0, Double::sum);
+    public SortedMap<String, Double> failingSharesByConsumer() {
+        return aggregateReports(statusReport -> statusReport.failure().isPresent() ? 1 : 0, Double::sum);
     }
 
     /** Returns the number of failed attempts on this node, by consumer. */
-    public SortedMap<String, Long> failures() {
+    public SortedMap<String, Long> failureCountsByConsumer() {
         SortedMap<String, Long> counts = new TreeMap<>();
-        attached.forEach(
-                (name, consumer) -> counts.put(name, consumer.failures().sum()));
+        consumersByName.forEach(
+                (name, consumer) -> counts.put(name, consumer.failureCount().sum()));
         return counts;
     }
 
-    private SortedMap<String, Double> figures(
-            ToDoubleFunction<ConsumerShare.Report> figure, BinaryOperator<Double> both) {
+    private SortedMap<String, Double> aggregateReports(
+            ToDoubleFunction<ConsumerShare.StatusReport> extractor, BinaryOperator<Double> combiner) {
         SortedMap<String, Double> values = new TreeMap<>();
-        attached.keySet().forEach(name -> values.put(name, 0.0));
+        consumersByName.keySet().forEach(name -> values.put(name, 0.0));
         long nowNanos = System.nanoTime();
-        reports.forEach((shareId, reported) -> {
+        reports.forEach((shareId, timestampedReport) -> {
             String name = shareId.substring(0, shareId.indexOf('|'));
-            if (values.containsKey(name) && nowNanos - reported.atNanos() < LATEST_REPORT.toNanos()) {
-                values.merge(name, figure.applyAsDouble(reported.report()), both);
+            if (values.containsKey(name) && nowNanos - timestampedReport.atNanos() < REPORT_EXPIRY.toNanos()) {
+                values.merge(name, extractor.applyAsDouble(timestampedReport.statusReport()), combiner);
             }
         });
         return values;

@@ -6,7 +6,7 @@ import dev.muster.persistence.sqlite.SqliteStoreReader;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.bridge.Forwarder;
-import dev.muster.sharding.bridge.UndeliveredLetters;
+import dev.muster.sharding.bridge.UndeliveredMessages;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -23,12 +23,12 @@ final class DeliveryBarrier {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Node node;
-    private final String consumer;
+    private final String consumerKey;
     private final Duration maxStall;
 
-    DeliveryBarrier(Node node, String consumer, Duration maxStall) {
+    DeliveryBarrier(Node node, String consumerKey, Duration maxStall) {
         this.node = node;
-        this.consumer = consumer;
+        this.consumerKey = consumerKey;
         this.maxStall = maxStall;
     }
 
@@ -37,69 +37,72 @@ final class DeliveryBarrier {
      *
      * @throws IllegalStateException if a forwarder delivers nothing for {@code maxStall}, or the store cannot be read
      */
-    void await() {
-        int shards = node.shards(Forwarder.class).size();
-        for (int shard = 0; shard < shards; shard++) {
-            int current = shard;
-            read(store -> UndeliveredLetters.candidates(store, current, consumer + "|"))
-                    .forEach(this::await);
+    void awaitAllDelivered() {
+        int shardCount = node.shards(Forwarder.class).size();
+        for (int shard = 0; shard < shardCount; shard++) {
+            int currentShard = shard;
+            readFromStore(storeAccess ->
+                            UndeliveredMessages.findCandidateForwarders(storeAccess, currentShard, consumerKey + "|"))
+                    .forEach(this::awaitForwarderDrained);
         }
     }
 
-    private void await(String forwarderId) {
-        int fewest = Integer.MAX_VALUE;
-        long progressNanos = System.nanoTime();
+    private void awaitForwarderDrained(String forwarderId) {
+        int fewestPending = Integer.MAX_VALUE;
+        long lastProgressNanos = System.nanoTime();
         while (true) {
-            List<String> receivers = read(store -> UndeliveredLetters.receivers(store, forwarderId));
+            List<String> receivers =
+                    readFromStore(storeAccess -> UndeliveredMessages.findPendingReceivers(storeAccess, forwarderId));
             if (receivers.isEmpty()) {
                 return;
             }
-            if (receivers.size() < fewest) {
-                fewest = receivers.size();
-                progressNanos = System.nanoTime();
-            } else if (System.nanoTime() - progressNanos >= maxStall.toNanos()) {
-                throw new IllegalStateException("The consumer [" + consumer + "] is paused but was not reset: "
-                        + receivers.get(0) + " has not handled a message of [" + forwarderId + "] for "
-                        + maxStall.toSeconds()
-                        + " s. Repair the receiver, or make it reject the message, and reset again.");
+            if (receivers.size() < fewestPending) {
+                fewestPending = receivers.size();
+                lastProgressNanos = System.nanoTime();
+            } else if (System.nanoTime() - lastProgressNanos >= maxStall.toNanos()) {
+                throw new IllegalStateException(
+                        "The consumer [" + consumerKey + "] is paused but was not reset: " + receivers.get(0)
+                                + " has not handled a message from [" + forwarderId + "] for " + maxStall.toSeconds()
+                                + " s. Repair the receiver, or make it reject the message, and reset again.");
             }
-            sleep();
+            sleepForPollInterval();
         }
     }
 
-    private void sleep() {
+    private void sleepForPollInterval() {
         try {
             Thread.sleep(POLL_INTERVAL.toMillis());
         } catch (InterruptedException nodeStopped) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("The node stopped while resetting [" + consumer + "]", nodeStopped);
+            throw new IllegalStateException("The node stopped while resetting [" + consumerKey + "]", nodeStopped);
         }
     }
 
     /** A reader has one deadline for all its calls, so each step gets its own. */
-    private <T> T read(Function<UndeliveredLetters.Store, T> step) {
+    private <T> T readFromStore(Function<UndeliveredMessages.StoreAccess, T> query) {
         ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
         try (StoreReader reader = node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA
                 ? new CassandraStoreReader(system)
                 : new SqliteStoreReader(system)) {
-            return step.apply(new Reads(reader));
+            return query.apply(new StoreReaderAdapter(reader));
         }
     }
 
-    private record Reads(StoreReader reader) implements UndeliveredLetters.Store {
+    private record StoreReaderAdapter(StoreReader reader) implements UndeliveredMessages.StoreAccess {
         @Override
         public Optional<SelectedSnapshot> snapshot(String persistenceId) {
-            return reader.snapshot(persistenceId);
+            return reader.readNewestSnapshot(persistenceId);
         }
 
         @Override
-        public void replayAfter(String persistenceId, long sequenceNr, Consumer<Object> into) {
-            reader.replay(persistenceId, sequenceNr + 1, Long.MAX_VALUE, entry -> into.accept(entry.payload()));
+        public void replayAfter(String persistenceId, long sequenceNr, Consumer<Object> payloadConsumer) {
+            reader.replay(
+                    persistenceId, sequenceNr + 1, Long.MAX_VALUE, entry -> payloadConsumer.accept(entry.payload()));
         }
 
         @Override
         public Optional<Object> state(String persistenceId) {
-            return reader.state(persistenceId).map(StoreReader.State::value);
+            return reader.readState(persistenceId).map(StoreReader.StoredState::value);
         }
     }
 }

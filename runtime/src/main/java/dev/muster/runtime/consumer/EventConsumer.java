@@ -1,7 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.runtime.Node;
-import dev.muster.runtime.consumer.ConsumerShare.Report;
+import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,12 +41,13 @@ public final class EventConsumer {
      *     takes more than 30 seconds; the consumer stays paused, and you can call this again to keep waiting
      */
     public CompletionStage<Void> pause() {
-        return tellAll(new ConsumerShare.Pause()).thenCompose(paused -> tellAll(new ConsumerShare.Rest()));
+        return sendToAllShares(new ConsumerShare.Pause())
+                .thenCompose(paused -> sendToAllShares(new ConsumerShare.Rest()));
     }
 
     /** Continues after {@link #pause} or {@link #reset}. */
     public CompletionStage<Void> resume() {
-        return tellAll(new ConsumerShare.Resume());
+        return sendToAllShares(new ConsumerShare.Resume());
     }
 
     /**
@@ -58,54 +59,54 @@ public final class EventConsumer {
      *     seconds. After a failure, call this again before you delete any output
      */
     public CompletionStage<Void> reset() {
-        return pause().thenCompose(paused -> consumer.target().forget(consumer.key()))
-                .thenCompose(forgotten -> setBack());
+        return pause().thenCompose(paused -> consumer.target().endRun(consumer.key()))
+                .thenCompose(forgotten -> resetAllShares());
     }
 
     /**
-     * A reset can change the {@link Layout} and so move an entity to another share. Its forwarder ignores runs that are
+     * A reset can change the {@link ShareLayout} and so move an entity to another share. Its forwarder ignores runs that are
      * not above the last one, so all shares continue above the highest run, even if an earlier reset reached only some.
      */
-    private CompletionStage<Void> setBack() {
-        if (!consumer.allMembersKnowStripes()) {
-            return tellAll(new ConsumerShare.SetBack());
+    private CompletionStage<Void> resetAllShares() {
+        if (!consumer.allMembersSupportStripes()) {
+            return sendToAllShares(new ConsumerShare.SetBack());
         }
-        return askAll(new ConsumerShare.GetRun())
-                .thenCompose(runs -> tellAll(new ConsumerShare.StartRun(Collections.max(runs) + 1)));
+        return askAllShares(new ConsumerShare.GetRun())
+                .thenCompose(runs -> sendToAllShares(new ConsumerShare.StartRun(Collections.max(runs) + 1)));
     }
 
     /** Returns the current lag and failures of all shares. */
     public CompletionStage<ConsumerStatus> status() {
-        return askAll(new ConsumerShare.GetReport()).thenApply(EventConsumer::status);
+        return askAllShares(new ConsumerShare.GetReport()).thenApply(EventConsumer::combineReports);
     }
 
-    private static ConsumerStatus status(List<Report> reports) {
+    private static ConsumerStatus combineReports(List<StatusReport> reports) {
         Instant now = Instant.now();
         Duration lag = Duration.ZERO;
         SortedMap<Integer, String> failures = new TreeMap<>();
         for (int share = 0; share < reports.size(); share++) {
-            Report report = reports.get(share);
-            lag = report.lag(now).compareTo(lag) > 0 ? report.lag(now) : lag;
-            if (report.failure().isPresent()) {
-                failures.put(share, report.failure().get());
+            StatusReport statusReport = reports.get(share);
+            lag = statusReport.lagAt(now).compareTo(lag) > 0 ? statusReport.lagAt(now) : lag;
+            if (statusReport.failure().isPresent()) {
+                failures.put(share, statusReport.failure().get());
             }
         }
-        return new ConsumerStatus(reports.stream().anyMatch(Report::isPaused), lag, failures);
+        return new ConsumerStatus(reports.stream().anyMatch(StatusReport::isPaused), lag, failures);
     }
 
-    private CompletionStage<Void> tellAll(Request<ConsumerShare, Void> request) {
-        return askAll(request).thenAccept(all -> {});
+    private CompletionStage<Void> sendToAllShares(Request<ConsumerShare, Void> request) {
+        return askAllShares(request).thenAccept(all -> {});
     }
 
     /** The answers, in the order of the shares. */
-    private <R> CompletionStage<List<R>> askAll(Request<ConsumerShare, R> request) {
+    private <R> CompletionStage<List<R>> askAllShares(Request<ConsumerShare, R> request) {
         CompletionStage<List<R>> all = CompletableFuture.completedFuture(new ArrayList<>());
-        for (Part part : consumer.parts()) {
-            CompletionStage<R> answer =
-                    node.entity(ConsumerShare.class, part.id()).ask(request);
-            all = all.thenCombine(answer, (answers, next) -> {
-                answers.add(next);
-                return answers;
+        for (ShareId shareId : consumer.shareIds()) {
+            CompletionStage<R> reply =
+                    node.entity(ConsumerShare.class, shareId.entityId()).ask(request);
+            all = all.thenCombine(reply, (replies, next) -> {
+                replies.add(next);
+                return replies;
             });
         }
         return all;

@@ -19,68 +19,71 @@ final class HandledEvents {
     private static final int MAX_KEY_BYTES = 250;
 
     private final ConsumerTables tables;
-    private final String consumer;
+    private final String consumerKey;
 
-    /** {@code consumer} is a result of {@link ConsumerTables#keyOf}. */
-    HandledEvents(ConsumerTables tables, String consumer) {
+    /** {@code consumerKey} is a result of {@link ConsumerTables#resolveConsumerKey}. */
+    HandledEvents(ConsumerTables tables, String consumerKey) {
         this.tables = tables;
-        this.consumer = consumer;
+        this.consumerKey = consumerKey;
     }
 
     /** Records an event and returns the entity's updated row, or returns null if the event was already handled. */
     @Nullable
-    Row add(String entity, long sequenceNr) throws SQLException {
-        String plain = ShortName.of(entity, MAX_KEY_BYTES);
-        boolean isPortable = ConsumerTables.isPortable(plain);
-        Row underPlain = isPortable ? find(plain) : null;
-        if (underPlain != null && underPlain.text().equals(plain)) {
-            return advance(underPlain, sequenceNr);
+    Row markHandled(String persistenceId, long sequenceNr) throws SQLException {
+        String plainKey = NameShortener.shorten(persistenceId, MAX_KEY_BYTES);
+        boolean isAscii = ConsumerTables.isPrintableAscii(plainKey);
+        Row plainRow = isAscii ? findRow(plainKey) : null;
+        if (plainRow != null && plainRow.text().equals(plainKey)) {
+            return advanceIfNewer(plainRow, sequenceNr);
         }
-        String hash = ShortName.hashed(entity);
-        Row underHash = find(hash);
-        if (underHash != null) {
-            return advance(underHash, sequenceNr);
+        String hashedKey = NameShortener.hashName(persistenceId);
+        Row hashedRow = findRow(hashedKey);
+        if (hashedRow != null) {
+            return advanceIfNewer(hashedRow, sequenceNr);
         }
-        return isPortable
-                ? insert(underPlain == null ? plain : hash, sequenceNr)
-                : addIfStorable(plain, hash, sequenceNr);
+        return isAscii
+                ? insertRow(plainRow == null ? plainKey : hashedKey, sequenceNr)
+                : markHandledTryingPlainKey(plainKey, hashedKey, sequenceNr);
     }
 
     /** Tries the plain key within a savepoint, because a failed statement aborts a PostgreSQL transaction. */
-    private @Nullable Row addIfStorable(String plain, String hash, long sequenceNr) throws SQLException {
+    private @Nullable Row markHandledTryingPlainKey(String plainKey, String hashedKey, long sequenceNr)
+            throws SQLException {
         Savepoint savepoint;
         try {
             savepoint = tables.connection().setSavepoint();
         } catch (SQLFeatureNotSupportedException unsupported) {
-            Row found = find(plain);
-            return advanceOrInsert(found, plain, found == null ? plain : hash, sequenceNr);
+            Row found = findRow(plainKey);
+            return advanceOrInsert(found, plainKey, found == null ? plainKey : hashedKey, sequenceNr);
         }
         Row existing = null;
         boolean isInserted = false;
         try {
-            existing = find(plain);
+            existing = findRow(plainKey);
             // Outside strict mode, MySQL silently replaces characters that it cannot store.
-            isInserted = existing == null && isStored(insert(plain, sequenceNr));
+            isInserted = existing == null && isRowStored(insertRow(plainKey, sequenceNr));
         } catch (SQLException failed) {
-            if (!ConsumerTables.isUnstorableText(failed) && !ConsumerTables.hasStateClass(failed, "23")) {
+            if (!ConsumerTables.isUnstorableTextError(failed) && !ConsumerTables.hasSqlStateClass(failed, "23")) {
                 throw failed;
             }
         }
         if (!isInserted) {
             tables.connection().rollback(savepoint);
         }
-        release(savepoint);
-        return isInserted ? new Row(plain, sequenceNr) : advanceOrInsert(existing, plain, hash, sequenceNr);
+        releaseSavepoint(savepoint);
+        return isInserted ? new Row(plainKey, sequenceNr) : advanceOrInsert(existing, plainKey, hashedKey, sequenceNr);
     }
 
     /** Advances {@code found} if it is the entity's own row, and otherwise inserts a row under {@code newKey}. */
-    private @Nullable Row advanceOrInsert(@Nullable Row found, String plain, String newKey, long sequenceNr)
+    private @Nullable Row advanceOrInsert(@Nullable Row found, String plainKey, String newKey, long sequenceNr)
             throws SQLException {
-        return found != null && found.text().equals(plain) ? advance(found, sequenceNr) : insert(newKey, sequenceNr);
+        return found != null && found.text().equals(plainKey)
+                ? advanceIfNewer(found, sequenceNr)
+                : insertRow(newKey, sequenceNr);
     }
 
     /** Some drivers cannot release a savepoint, and HSQLDB cannot after a rollback to it. */
-    private void release(Savepoint savepoint) {
+    private void releaseSavepoint(Savepoint savepoint) {
         try {
             tables.connection().releaseSavepoint(savepoint);
         } catch (SQLException ignored) {
@@ -88,34 +91,34 @@ final class HandledEvents {
         }
     }
 
-    /** Returns whether a result of {@link #add} is in the table, which it is not after a rollback. */
-    boolean isStored(Row row) throws SQLException {
-        return row.equals(find(row.text()));
+    /** Returns whether a result of {@link #markHandled} is in the table, which it is not after a rollback. */
+    boolean isRowStored(Row row) throws SQLException {
+        return row.equals(findRow(row.text()));
     }
 
     /** Returns the row that the database matches with a key, which may belong to another entity. */
-    private @Nullable Row find(String key) throws SQLException {
+    private @Nullable Row findRow(String key) throws SQLException {
         List<Row> rows = tables.query(
-                "SELECT entity, sequence_nr FROM muster_consumed WHERE consumer = ? AND entity = ?", consumer, key);
+                "SELECT entity, sequence_nr FROM muster_consumed WHERE consumer = ? AND entity = ?", consumerKey, key);
         return rows.isEmpty() ? null : rows.get(0);
     }
 
-    private @Nullable Row advance(Row row, long sequenceNr) throws SQLException {
+    private @Nullable Row advanceIfNewer(Row row, long sequenceNr) throws SQLException {
         if (sequenceNr <= row.number()) {
             return null;
         }
         tables.update(
                 "UPDATE muster_consumed SET sequence_nr = ? WHERE consumer = ? AND entity = ?",
                 sequenceNr,
-                consumer,
+                consumerKey,
                 row.text());
         return new Row(row.text(), sequenceNr);
     }
 
-    private Row insert(String key, long sequenceNr) throws SQLException {
+    private Row insertRow(String key, long sequenceNr) throws SQLException {
         tables.update(
                 "INSERT INTO muster_consumed (consumer, entity, sequence_nr) VALUES (?, ?, ?)",
-                consumer,
+                consumerKey,
                 key,
                 sequenceNr);
         return new Row(key, sequenceNr);

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the {@link Layout} of a share that has no offset. All shares of a consumer must use the same one, and a share
+ * Finds the {@link ShareLayout} of a share that has no offset. All shares of a consumer must use the same one, and a share
  * that never had an event cannot tell from its own state whether the consumer is new. So it polls the others:
  *
  * <ol>
@@ -33,46 +33,48 @@ final class LayoutElection {
         UNKNOWN
     }
 
-    private final BooleanSupplier allMembersKnowStripes;
+    private final BooleanSupplier allMembersSupportStripes;
     private final boolean keepsRollback;
     private boolean isOffsetKnown;
-    private @Nullable Layout layout;
+    private @Nullable ShareLayout layout;
 
-    LayoutElection(BooleanSupplier allMembersKnowStripes, boolean keepsRollback) {
-        this.allMembersKnowStripes = allMembersKnowStripes;
+    LayoutElection(BooleanSupplier allMembersSupportStripes, boolean keepsRollback) {
+        this.allMembersSupportStripes = allMembersSupportStripes;
         this.keepsRollback = keepsRollback;
     }
 
     /** Records the layout of the share's stored offset, which is null if it has none. */
-    synchronized void onOffsetRead(@Nullable Layout stored) {
+    synchronized void onOffsetRead(@Nullable ShareLayout storedLayout) {
         isOffsetKnown = true;
-        if (stored != null) {
-            layout = stored;
+        if (storedLayout != null) {
+            layout = storedLayout;
         }
     }
 
-    synchronized Vote vote() {
+    synchronized Vote currentVote() {
         if (layout != null) {
-            return layout == Layout.STRIPES ? Vote.STRIPES : Vote.RANGES;
+            return layout == ShareLayout.STRIPES ? Vote.STRIPES : Vote.RANGES;
         }
-        return isOffsetKnown && !keepsRollback && allMembersKnowStripes.getAsBoolean() ? Vote.FREE : Vote.UNKNOWN;
+        return isOffsetKnown && !keepsRollback && allMembersSupportStripes.getAsBoolean() ? Vote.FREE : Vote.UNKNOWN;
     }
 
     /** Runs one round. The result is null if another round is needed. */
-    synchronized CompletionStage<@Nullable Layout> elect(Supplier<CompletionStage<List<Vote>>> poll) {
-        if (layout == null && !allMembersKnowStripes.getAsBoolean()) {
-            layout = Layout.RANGES;
+    synchronized CompletionStage<@Nullable ShareLayout> runRound(Supplier<CompletionStage<List<Vote>>> collectVotes) {
+        if (layout == null && !allMembersSupportStripes.getAsBoolean()) {
+            layout = ShareLayout.RANGES;
         }
-        return layout == null ? poll.get().thenApply(this::count) : CompletableFuture.completedFuture(layout);
+        return layout == null
+                ? collectVotes.get().thenApply(this::decideFromVotes)
+                : CompletableFuture.completedFuture(layout);
     }
 
-    private synchronized @Nullable Layout count(List<Vote> votes) {
+    private synchronized @Nullable ShareLayout decideFromVotes(List<Vote> votes) {
         if (votes.contains(Vote.STRIPES)) {
-            layout = Layout.STRIPES;
+            layout = ShareLayout.STRIPES;
         } else if (votes.contains(Vote.RANGES) || keepsRollback) {
-            layout = Layout.RANGES;
+            layout = ShareLayout.RANGES;
         } else if (!votes.contains(Vote.UNKNOWN)) {
-            layout = Layout.STRIPES;
+            layout = ShareLayout.STRIPES;
         }
         return layout;
     }

@@ -20,35 +20,35 @@ final class ShareOffsets {
     private static final String SPLIT_PREFIX = "split:";
 
     private final ConsumerTables tables;
-    private final String consumer;
+    private final String consumerKey;
     private final int share;
 
-    /** {@code consumer} is a result of {@link ConsumerTables#keyOf}. */
-    ShareOffsets(ConsumerTables tables, String consumer, int share) {
+    /** {@code consumerKey} is a result of {@link ConsumerTables#resolveConsumerKey}. */
+    ShareOffsets(ConsumerTables tables, String consumerKey, int share) {
         this.tables = tables;
-        this.consumer = consumer;
+        this.consumerKey = consumerKey;
         this.share = share;
     }
 
     /** Returns the stored offset, after creating the share's row if it is missing. */
     EventOffset readOrCreate() throws SQLException {
         for (Row row : tables.query(
-                "SELECT consumer, share FROM muster_consumer WHERE consumer = ? AND share = ?", consumer, share)) {
-            ConsumerTables.requireSameConsumer(consumer, row.text());
+                "SELECT consumer, share FROM muster_consumer WHERE consumer = ? AND share = ?", consumerKey, share)) {
+            ConsumerTables.requireSameConsumer(consumerKey, row.text());
         }
-        EventOffset stored = read();
+        EventOffset stored = readOffset();
         if (stored != null) {
             return stored;
         }
-        tables.endReading();
-        insert(share, EventOffset.START.text());
+        tables.endReadTransaction();
+        insertRow(share, EventOffset.START.text());
         return EventOffset.START;
     }
 
     /** Uses a single query, so that all chunks are from the same transaction. */
-    private @Nullable EventOffset read() throws SQLException {
+    private @Nullable EventOffset readOffset() throws SQLException {
         List<String> texts = tables
-                .query("SELECT log_offset, share FROM muster_consumer WHERE consumer = ? ORDER BY share", consumer)
+                .query("SELECT log_offset, share FROM muster_consumer WHERE consumer = ? ORDER BY share", consumerKey)
                 .stream()
                 .filter(row -> row.number() % CHUNK_STRIDE == share)
                 .map(Row::text)
@@ -59,65 +59,71 @@ final class ShareOffsets {
         String head = texts.get(0);
         EventOffset offset =
                 new EventOffset(head.startsWith(SPLIT_PREFIX) ? String.join("", texts.subList(1, texts.size())) : head);
-        if (!head(offset).equals(head)) {
-            throw new SQLException("the rows of share " + share + " of [" + consumer
+        if (!toHeadRowText(offset).equals(head)) {
+            throw new SQLException("the rows of share " + share + " of [" + consumerKey
                     + "] in muster_consumer are incomplete; restore the table or reset the consumer");
         }
         return offset;
     }
 
     /** Locks the share until the transaction ends, and fails unless it is at the expected offset. */
-    void lockAt(EventOffset expected) throws SQLException {
+    void lockAndVerifyOffset(EventOffset expected) throws SQLException {
         tables.update(
-                "UPDATE muster_consumer SET log_offset = log_offset WHERE consumer = ? AND share = ?", consumer, share);
+                "UPDATE muster_consumer SET log_offset = log_offset WHERE consumer = ? AND share = ?",
+                consumerKey,
+                share);
         List<Row> rows = tables.query(
-                "SELECT log_offset, share FROM muster_consumer WHERE consumer = ? AND share = ?", consumer, share);
-        if (rows.isEmpty() || !rows.get(0).text().equals(head(expected))) {
-            throw movedElsewhere();
+                "SELECT log_offset, share FROM muster_consumer WHERE consumer = ? AND share = ?", consumerKey, share);
+        if (rows.isEmpty() || !rows.get(0).text().equals(toHeadRowText(expected))) {
+            throw offsetChangedException();
         }
     }
 
     /** Replaces the offset, and fails if it is no longer {@code from}. */
-    void move(EventOffset from, EventOffset to) throws SQLException {
+    void compareAndSetOffset(EventOffset from, EventOffset to) throws SQLException {
         if (from.equals(to)) {
             return;
         }
-        int moved = tables.update(
+        int updatedRows = tables.update(
                 "UPDATE muster_consumer SET log_offset = ? WHERE consumer = ? AND share = ? AND log_offset = ?",
-                head(to),
-                consumer,
+                toHeadRowText(to),
+                consumerKey,
                 share,
-                head(from));
-        if (moved != 1) {
-            throw movedElsewhere();
+                toHeadRowText(from));
+        if (updatedRows != 1) {
+            throw offsetChangedException();
         }
         // Only rows that exist are deleted. Otherwise InnoDB would lock gaps, and shares would deadlock.
-        int oldChunks = chunks(from).size();
-        for (int index = 0; index < oldChunks; index++) {
-            tables.update("DELETE FROM muster_consumer WHERE consumer = ? AND share = ?", consumer, chunkNumber(index));
+        int oldChunkCount = splitIntoChunks(from).size();
+        for (int index = 0; index < oldChunkCount; index++) {
+            tables.update(
+                    "DELETE FROM muster_consumer WHERE consumer = ? AND share = ?", consumerKey, chunkRowNumber(index));
         }
-        List<String> chunks = chunks(to);
+        List<String> chunks = splitIntoChunks(to);
         for (int index = 0; index < chunks.size(); index++) {
-            insert(chunkNumber(index), chunks.get(index));
+            insertRow(chunkRowNumber(index), chunks.get(index));
         }
     }
 
-    private void insert(int number, String text) throws SQLException {
+    private void insertRow(int rowNumber, String text) throws SQLException {
         tables.update(
-                "INSERT INTO muster_consumer (consumer, share, log_offset) VALUES (?, ?, ?)", consumer, number, text);
+                "INSERT INTO muster_consumer (consumer, share, log_offset) VALUES (?, ?, ?)",
+                consumerKey,
+                rowNumber,
+                text);
     }
 
-    private int chunkNumber(int index) {
+    private int chunkRowNumber(int index) {
         return share + (index + 1) * CHUNK_STRIDE;
     }
 
-    private static String head(EventOffset offset) {
+    private static String toHeadRowText(EventOffset offset) {
         String text = offset.text();
-        return text.length() <= COLUMN_LENGTH ? text : SPLIT_PREFIX + ShortName.hashed(text);
+        return text.length() <= COLUMN_LENGTH ? text : SPLIT_PREFIX + NameShortener.hashName(text);
     }
 
     /** The offsets of all stores are ASCII, so they can be split anywhere. */
-    private static List<String> chunks(EventOffset offset) {
+    private static List<String> splitIntoChunks(EventOffset offset) {
         String text = offset.text();
         List<String> chunks = new ArrayList<>();
         if (text.length() > COLUMN_LENGTH) {
@@ -128,7 +134,7 @@ final class ShareOffsets {
         return chunks;
     }
 
-    private static SQLException movedElsewhere() {
+    private static SQLException offsetChangedException() {
         return new SQLException("the offset in the database has changed: another node has written these events,"
                 + " or a commit that seemed to fail has succeeded");
     }

@@ -4,7 +4,7 @@ import dev.muster.membership.NodeLease;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.runtime.consumer.Target.Outcome;
+import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the events of one share in batches and passes them to the target. The share calls {@link #open} once, and then
- * {@link #read} and {@link #handle} in turn, each after the previous stage has completed. After a failure it replaces
+ * {@link #readBatch} and {@link #handleBatch} in turn, each after the previous stage has completed. After a failure it replaces
  * the reader. The other methods may be called at any time.
  *
- * <p>A share without an offset has no {@link Layout} yet. Its first {@code read} waits for any event of the entity type,
+ * <p>A share without an offset has no {@link ShareLayout} yet. Its first {@code read} waits for any event of the entity type,
  * and its first {@code handle} elects the layout. So nothing is decided before there is work or while the share is
  * paused, which lets a reset change the layout.
  */
@@ -36,75 +36,75 @@ final class ShareReader<V> {
     private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final AttachedConsumer<V> consumer;
-    private final Part part;
+    private final ShareId shareId;
     private final long run;
     private final LayoutElection election;
     private final NodeLease lease;
-    private final CompletionStage<?> previousIdle;
+    private final CompletionStage<?> previousReaderIdle;
     private final CompletableFuture<Instant> closed = new CompletableFuture<>();
 
     private volatile boolean isHalted;
     private volatile boolean isDecoded;
     private volatile EventOffset offset;
-    private volatile @Nullable Layout layout;
+    private volatile @Nullable ShareLayout layout;
     private volatile @Nullable Long electionStartNanos;
     /** Events that were read and not handled yet, still encoded. */
-    private volatile List<EntityEvent<Object>> pending = List.of();
+    private volatile List<EntityEvent<Object>> pendingEvents = List.of();
 
-    private volatile BatchControl control = new BatchControl(this::mustStop);
+    private volatile BatchControl control = new BatchControl(this::shouldStop);
     private volatile CompletionStage<?> inProgress;
     private @Nullable SinkQueueWithCancel<List<EntityEvent<Object>>> queue;
 
-    /** {@code previousIdle} completes when the share's previous reader on this node has finished its last event. */
+    /** {@code previousReaderIdle} completes when the share's previous reader on this node has finished its last event. */
     ShareReader(
             AttachedConsumer<V> consumer,
             int share,
-            ConsumerShare.Progress from,
+            ConsumerShare.OffsetState from,
             LayoutElection election,
-            CompletionStage<?> previousIdle) {
+            CompletionStage<?> previousReaderIdle) {
         this.consumer = consumer;
-        this.part = new Part(consumer.key(), share);
+        this.shareId = new ShareId(consumer.key(), share);
         this.run = from.run();
         this.election = election;
         this.lease = NodeLease.of(consumer.node().system());
-        this.previousIdle = previousIdle;
-        this.inProgress = previousIdle;
+        this.previousReaderIdle = previousReaderIdle;
+        this.inProgress = previousReaderIdle;
         this.offset = new EventOffset(from.offset());
     }
 
     /** Determines the offset to continue from. */
     CompletionStage<?> open() {
-        return previousIdle
-                .thenCompose(idle -> consumer.target().open(part, offset, control))
+        return previousReaderIdle
+                .thenCompose(idle -> consumer.target().readStartOffset(shareId, offset, control))
                 .thenAccept(from -> {
                     offset = from;
-                    layout = Layout.of(from);
+                    layout = ShareLayout.fromStoredOffset(from);
                     election.onOffsetRead(layout);
                 });
     }
 
     /** Waits for events, and returns the time at which the first one was stored. */
-    CompletionStage<Instant> read() {
-        if (!pending.isEmpty()) {
-            return CompletableFuture.completedFuture(storedAt(pending.get(0)));
+    CompletionStage<Instant> readBatch() {
+        if (!pendingEvents.isEmpty()) {
+            return CompletableFuture.completedFuture(storedTimeOrNow(pendingEvents.get(0)));
         }
         try {
-            SinkQueueWithCancel<List<EntityEvent<Object>>> events = queue();
-            return events == null ? closed : events.pull().thenApply(this::take);
+            SinkQueueWithCancel<List<EntityEvent<Object>>> events = getOrStartEventStream();
+            return events == null ? closed : events.pull().thenApply(this::onBatchRead);
         } catch (RuntimeException failed) {
             return CompletableFuture.failedFuture(failed);
         }
     }
 
-    private synchronized @Nullable SinkQueueWithCancel<List<EntityEvent<Object>>> queue() {
+    private synchronized @Nullable SinkQueueWithCancel<List<EntityEvent<Object>>> getOrStartEventStream() {
         if (queue == null && !closed.isDone()) {
-            Layout known = layout;
-            Source<EntityEvent<Object>, NotUsed> entries = known == null
-                    ? consumer.log().events(consumer.typeName(), Slices.ALL, EventOffset.START)
-                    : known.events(consumer.log(), consumer.typeName(), part.share(), offset);
+            ShareLayout currentLayout = layout;
+            Source<EntityEvent<Object>, NotUsed> entries = currentLayout == null
+                    ? consumer.eventLog().events(consumer.typeName(), Slices.ALL, EventOffset.START)
+                    : currentLayout.readEvents(consumer.eventLog(), consumer.typeName(), shareId.index(), offset);
             queue = entries.filter(consumer::isEventOrGap)
-                    .take(known == null ? 1 : Long.MAX_VALUE)
-                    .batch(MAX_BATCH_SIZE, ShareReader::listOf, ShareReader::with)
+                    .take(currentLayout == null ? 1 : Long.MAX_VALUE)
+                    .batch(MAX_BATCH_SIZE, ShareReader::newListOf, ShareReader::append)
                     .runWith(
                             Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                             consumer.node().system());
@@ -112,144 +112,151 @@ final class ShareReader<V> {
         return queue;
     }
 
-    private static <T> List<T> listOf(T first) {
-        return with(new ArrayList<>(), first);
+    private static <T> List<T> newListOf(T first) {
+        return append(new ArrayList<>(), first);
     }
 
-    private static <T> List<T> with(List<T> some, T another) {
-        some.add(another);
-        return some;
+    private static <T> List<T> append(List<T> list, T element) {
+        list.add(element);
+        return list;
     }
 
-    private Instant take(Optional<List<EntityEvent<Object>>> next) {
-        pending = next.orElseThrow(() -> new IllegalStateException("the log has ended"));
-        return storedAt(pending.get(0));
+    private Instant onBatchRead(Optional<List<EntityEvent<Object>>> next) {
+        pendingEvents = next.orElseThrow(() -> new IllegalStateException("the event log stream ended unexpectedly"));
+        return storedTimeOrNow(pendingEvents.get(0));
     }
 
     /** Earlier releases stored events without a time. */
-    private static Instant storedAt(EntityEvent<?> event) {
+    private static Instant storedTimeOrNow(EntityEvent<?> event) {
         return event.storedAt().equals(Instant.EPOCH) ? Instant.now() : event.storedAt();
     }
 
     /** Handles what was read. The stage does not fail; its outcome contains any failure. */
-    CompletionStage<Outcome> handle() {
-        Layout known = layout;
+    CompletionStage<BatchOutcome> handleBatch() {
+        ShareLayout currentLayout = layout;
         isDecoded = false;
-        control = new BatchControl(this::mustStop);
-        CompletionStage<Outcome> outcome = CompletableFuture.completedFuture(control)
-                .thenComposeAsync(batch -> known == null ? elect() : handle(known, batch), consumer.executor())
-                .exceptionally(failure -> new Outcome(0, null, Failures.unwrap(failure)))
-                .thenApply(this::advance);
+        control = new BatchControl(this::shouldStop);
+        CompletionStage<BatchOutcome> outcome = CompletableFuture.completedFuture(control)
+                .thenComposeAsync(
+                        batch -> currentLayout == null ? electLayout() : decodeAndHandle(currentLayout, batch),
+                        consumer.executor())
+                .exceptionally(failure -> new BatchOutcome(0, null, ConsumerFailures.unwrap(failure)))
+                .thenApply(this::applyOutcome);
         inProgress = outcome;
         return outcome;
     }
 
     /** Events before one that cannot be decoded are handled first, so that the share stalls exactly at that one. */
-    private CompletionStage<Outcome> handle(Layout known, BatchControl batchControl) {
+    private CompletionStage<BatchOutcome> decodeAndHandle(ShareLayout currentLayout, BatchControl batchControl) {
         List<EntityEvent<V>> events = new ArrayList<>();
-        for (EntityEvent<Object> stored : pending) {
-            batchControl.begin(stored);
+        for (EntityEvent<Object> stored : pendingEvents) {
+            batchControl.beginEvent(stored);
             try {
-                events.add(batchControl.call(() -> consumer.decode(stored)));
+                events.add(batchControl.callInterruptibly(() -> consumer.decode(stored)));
             } catch (Throwable undecodable) {
                 if (events.isEmpty()) {
-                    return CompletableFuture.completedFuture(new Outcome(0, null, undecodable));
+                    return CompletableFuture.completedFuture(new BatchOutcome(0, null, undecodable));
                 }
                 break;
             }
         }
-        batchControl.begin(events.get(0));
+        batchControl.beginEvent(events.get(0));
         isDecoded = true;
-        return consumer.target().handle(new Batch<>(part, run, known, offset, events, batchControl));
+        return consumer.target()
+                .handleBatch(new EventBatch<>(shareId, run, currentLayout, offset, events, batchControl));
     }
 
-    private Outcome advance(Outcome outcome) {
-        EventOffset reached = outcome.reached();
-        if (reached != null) {
-            offset = reached;
+    private BatchOutcome applyOutcome(BatchOutcome batchOutcome) {
+        EventOffset newOffset = batchOutcome.newOffset();
+        if (newOffset != null) {
+            offset = newOffset;
         }
-        pending = List.copyOf(pending.subList(outcome.handled(), pending.size()));
-        return outcome;
+        pendingEvents = List.copyOf(pendingEvents.subList(batchOutcome.handledCount(), pendingEvents.size()));
+        return batchOutcome;
     }
 
-    private CompletionStage<Outcome> elect() {
-        return election.elect(consumer::pollShares)
-                .thenCompose(elected -> elected == null ? retryElection() : adopt(elected));
+    private CompletionStage<BatchOutcome> electLayout() {
+        return election.runRound(consumer::collectVotes)
+                .thenCompose(elected -> elected == null ? waitBeforeNextElectionRound() : adoptLayout(elected));
     }
 
-    private CompletionStage<Outcome> retryElection() {
+    private CompletionStage<BatchOutcome> waitBeforeNextElectionRound() {
         Long startNanos = electionStartNanos;
         if (startNanos == null) {
             electionStartNanos = System.nanoTime();
         } else if (System.nanoTime() - startNanos > ELECTION_TIMEOUT_NANOS) {
-            throw new IllegalStateException("a new consumer starts once all its shares can read their offsets;"
-                    + " check that every node has the consumer and reaches its target");
+            throw new IllegalStateException(
+                    "a new consumer cannot start until all of its shares have read their offsets; check that "
+                            + "every node has the consumer and can reach its target");
         }
-        return new CompletableFuture<Outcome>()
-                .completeOnTimeout(new Outcome(0, null, null), ELECTION_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        return new CompletableFuture<BatchOutcome>()
+                .completeOnTimeout(new BatchOutcome(0, null, null), ELECTION_RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Stores the layout before any event is handled, so that a release without stripes cannot start this share. */
-    private CompletionStage<Outcome> adopt(Layout elected) {
-        EventOffset first = elected.stored(EventOffset.START);
+    private CompletionStage<BatchOutcome> adoptLayout(ShareLayout elected) {
+        EventOffset first = elected.toStoredOffset(EventOffset.START);
         boolean isUnchanged = first.equals(EventOffset.START);
         CompletionStage<?> stored = isUnchanged
                 ? CompletableFuture.completedFuture(null)
-                : consumer.target().start(part, first, control);
+                : consumer.target().storeInitialOffset(shareId, first, control);
         return stored.thenApply(done -> {
-            cancelQueue();
-            pending = List.of();
+            cancelEventStream();
+            pendingEvents = List.of();
             layout = elected;
-            return new Outcome(0, isUnchanged ? null : first, null);
+            return new BatchOutcome(0, isUnchanged ? null : first, null);
         });
     }
 
     /** While halted, the reader finishes the event in progress and starts no other. */
-    void setHalted(boolean value) {
-        isHalted = value;
+    void setHalted(boolean halted) {
+        isHalted = halted;
     }
 
     /** Without its node's lease, the share may already be running elsewhere. */
-    private boolean mustStop() {
+    private boolean shouldStop() {
         return isHalted || closed.isDone() || !lease.isValid();
     }
 
     /** Returns the event in progress, or the last one that was started in this batch. */
     @Nullable
-    EntityEvent<?> current() {
-        return control.current();
+    EntityEvent<?> currentEvent() {
+        return control.currentEvent();
     }
 
     /** Returns whether the target has moved on from the event with this key to a later one in the current batch. */
-    boolean isPast(String key) {
-        EntityEvent<?> current = control.current();
-        List<String> keys = pending.stream().map(EntityEvent::key).toList();
-        return isDecoded && current != null && keys.contains(key) && keys.indexOf(current.key()) > keys.indexOf(key);
+    boolean hasMovedPastEvent(String eventKey) {
+        EntityEvent<?> current = control.currentEvent();
+        List<String> keys = pendingEvents.stream().map(EntityEvent::key).toList();
+        return isDecoded
+                && current != null
+                && keys.contains(eventKey)
+                && keys.indexOf(current.key()) > keys.indexOf(eventKey);
     }
 
     /** Returns the first event that is not handled, which is the failing one after a failure. */
     @Nullable
-    EntityEvent<?> next() {
-        List<EntityEvent<Object>> events = pending;
+    EntityEvent<?> nextUnhandledEvent() {
+        List<EntityEvent<Object>> events = pendingEvents;
         return layout == null || events.isEmpty() ? null : events.get(0);
     }
 
-    void timeOut(TimeoutException reason) {
-        control.timeOut(reason);
+    void abortWithTimeout(TimeoutException reason) {
+        control.abortWithTimeout(reason);
     }
 
     /** Returns a stage that completes when the work in progress has ended. */
-    CompletionStage<?> idle() {
+    CompletionStage<?> whenIdle() {
         return inProgress;
     }
 
     /** Stops reading and starts no further event. */
     synchronized void close() {
         closed.completeExceptionally(new IllegalStateException("closed"));
-        cancelQueue();
+        cancelEventStream();
     }
 
-    private synchronized void cancelQueue() {
+    private synchronized void cancelEventStream() {
         if (queue != null) {
             queue.cancel();
             queue = null;

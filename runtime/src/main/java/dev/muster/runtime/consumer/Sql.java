@@ -40,25 +40,25 @@ public final class Sql<V> {
         void write(EntityEvent<V> event, Connection connection) throws Exception;
     }
 
-    private final DataSource database;
+    private final DataSource dataSource;
     private final Writer<V> writer;
 
-    private Sql(DataSource database, Writer<V> writer) {
-        this.database = database;
+    private Sql(DataSource dataSource, Writer<V> writer) {
+        this.dataSource = dataSource;
         this.writer = writer;
     }
 
     /**
      * Into a database.
      *
-     * @param database gives connections to one and the same database on all nodes; each share of the events uses one at a time
+     * @param dataSource gives connections to one and the same database on all nodes; each share of the events uses one at a time
      */
-    public static <V> Sql<V> in(DataSource database, Writer<V> writer) {
-        return new Sql<>(database, writer);
+    public static <V> Sql<V> in(DataSource dataSource, Writer<V> writer) {
+        return new Sql<>(dataSource, writer);
     }
 
-    DataSource database() {
-        return database;
+    DataSource dataSource() {
+        return dataSource;
     }
 
     Writer<V> writer() {

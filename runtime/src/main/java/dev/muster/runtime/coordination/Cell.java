@@ -32,63 +32,64 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the type of the value
  */
 public final class Cell<T> {
-    private static final int LARGEST_BYTES = 256 << 10;
-    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final int MAX_VALUE_BYTES = 256 << 10;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     private final EntityRef<CellEntity> entity;
     private final ValueCodec<T> codec;
-    private final BooleanSupplier hasStopped;
+    private final BooleanSupplier isNodeStopped;
 
-    Cell(EntityRef<CellEntity> entity, ValueCodec<T> codec, BooleanSupplier hasStopped) {
+    Cell(EntityRef<CellEntity> entity, ValueCodec<T> codec, BooleanSupplier isNodeStopped) {
         this.entity = entity;
         this.codec = codec;
-        this.hasStopped = hasStopped;
+        this.isNodeStopped = isNodeStopped;
     }
 
     /** The value; empty if none was ever written. */
     public Optional<T> get() {
-        CellState.Content present = new Call().read();
-        return present.version() == 0 ? Optional.empty() : Optional.of(codec.decode(present.bytes()));
+        CellState.Content current = new RetryingCall().read();
+        return current.version() == 0 ? Optional.empty() : Optional.of(codec.decode(current.bytes()));
     }
 
     /** Stores a value in place of any other. */
-    public void set(T next) {
-        writeIf(present -> true, next);
+    public void set(T newValue) {
+        writeIf(current -> true, newValue);
     }
 
     /** Stores a value if the cell is empty, and returns whether it did. */
-    public boolean setIfAbsent(T first) {
-        return writeIf(present -> present.version() == 0, first);
+    public boolean setIfAbsent(T initialValue) {
+        return writeIf(current -> current.version() == 0, initialValue);
     }
 
-    /** Stores {@code next} if the value equals {@code expected} or has the same encoding, and returns whether it did. */
-    public boolean replace(T expected, T next) {
+    /** Stores {@code newValue} if the value equals {@code expected} or has the same encoding, and returns whether it did. */
+    public boolean replace(T expected, T newValue) {
         Objects.requireNonNull(expected, "the expected value must not be null; use setIfAbsent for an empty cell");
-        return writeIf(present -> present.version() > 0 && areEqual(codec.decode(present.bytes()), expected), next);
+        return writeIf(current -> current.version() > 0 && areEqual(codec.decode(current.bytes()), expected), newValue);
     }
 
     /** A record with an array equals no copy of itself, and equal sets may be encoded in different orders. */
-    private boolean areEqual(T one, T other) {
-        return one.equals(other) || Arrays.equals(codec.encode(one), codec.encode(other));
+    private boolean areEqual(T left, T right) {
+        return left.equals(right) || Arrays.equals(codec.encode(left), codec.encode(right));
     }
 
-    private boolean writeIf(Predicate<CellState.Content> condition, T next) {
-        byte[] bytes = codec.encode(Objects.requireNonNull(next, "the value of a cell must not be null"));
-        if (bytes.length > LARGEST_BYTES) {
+    private boolean writeIf(Predicate<CellState.Content> condition, T newValue) {
+        byte[] bytes = codec.encode(Objects.requireNonNull(newValue, "the value of a cell must not be null"));
+        if (bytes.length > MAX_VALUE_BYTES) {
             throw new UnserializableMessage(
-                    "a value of " + this + " must have at most " + LARGEST_BYTES + " bytes, had " + bytes.length);
+                    "a value of " + this + " must have at most " + MAX_VALUE_BYTES + " bytes, had " + bytes.length);
         }
-        Call call = new Call();
-        while (!call.isLate()) {
-            CellState.Content present = call.read();
-            if (!condition.test(present)) {
+        RetryingCall retryingCall = new RetryingCall();
+        while (!retryingCall.isPastDeadline()) {
+            CellState.Content current = retryingCall.read();
+            if (!condition.test(current)) {
                 return false;
             }
-            if (call.write(new CellState.Content(present.version() + 1, codec.typeName(), bytes))) {
+            if (retryingCall.tryWrite(new CellState.Content(current.version() + 1, codec.typeName(), bytes))) {
                 return true;
             }
         }
-        throw new Overloaded(this + " was not written, as other writers came first each time");
+        throw new Overloaded(
+                this + " was not written: every attempt lost to a concurrent write until the call timed out");
     }
 
     @Override
@@ -97,59 +98,59 @@ public final class Cell<T> {
     }
 
     /** The requests of one call, which share a deadline. */
-    private final class Call {
-        private final long deadlineNanos = System.nanoTime() + Coordination.PATIENCE.toNanos();
+    private final class RetryingCall {
+        private final long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
         /** The last failure after which the present request may have been carried out. */
-        private @Nullable RuntimeException doubt;
+        private @Nullable RuntimeException ambiguousFailure;
 
-        boolean isLate() {
+        boolean isPastDeadline() {
             return System.nanoTime() - deadlineNanos >= 0;
         }
 
         CellState.Content read() {
-            if (hasStopped.getAsBoolean()) {
+            if (isNodeStopped.getAsBoolean()) {
                 throw new IllegalStateException("this node has stopped");
             }
-            CellState.Content present = ask(new CellEntity.Read());
-            if (present.version() > 0 && !present.type().equals(codec.typeName())) {
+            CellState.Content current = askWithRetry(new CellEntity.Read());
+            if (current.version() > 0 && !current.type().equals(codec.typeName())) {
                 throw new IllegalStateException(
-                        Cell.this + " holds a " + present.type() + ", not a " + codec.typeName());
+                        Cell.this + " holds a " + current.type() + ", not a " + codec.typeName());
             }
-            return present;
+            return current;
         }
 
-        boolean write(CellState.Content next) {
-            CellState.WriteResult result =
-                    ask(new CellEntity.Write(ThreadLocalRandom.current().nextLong(), next));
-            if (result == CellState.WriteResult.FORGOTTEN && doubt != null) {
-                throw doubt;
+        boolean tryWrite(CellState.Content newValue) {
+            CellState.WriteResult result = askWithRetry(
+                    new CellEntity.Write(ThreadLocalRandom.current().nextLong(), newValue));
+            if (result == CellState.WriteResult.FORGOTTEN && ambiguousFailure != null) {
+                throw ambiguousFailure;
             }
             return result == CellState.WriteResult.WRITTEN;
         }
 
-        private <R> R ask(Request<CellEntity, R> request) {
-            doubt = null;
-            while (!Waits.isInterrupted()) {
+        private <R> R askWithRetry(Request<CellEntity, R> request) {
+            ambiguousFailure = null;
+            while (!BlockingWaits.isInterrupted()) {
                 try {
-                    return entity.ask(request, Coordination.ATTEMPT)
+                    return entity.ask(request, Coordination.ATTEMPT_TIMEOUT)
                             .toCompletableFuture()
                             .get();
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 } catch (ExecutionException e) {
-                    pauseAfter(e.getCause() instanceof RuntimeException cause ? cause : new CompletionException(e));
+                    backOffOrThrow(e.getCause() instanceof RuntimeException cause ? cause : new CompletionException(e));
                 }
             }
-            throw new CancellationException("the thread was interrupted while it waited for " + Cell.this);
+            throw new CancellationException("the thread was interrupted while waiting for " + Cell.this);
         }
 
-        private void pauseAfter(RuntimeException failure) {
-            boolean isDoubtful = failure instanceof AskTimeout || failure instanceof WriteFailed;
-            doubt = isDoubtful ? failure : doubt;
-            if (failure instanceof UnserializableMessage || isLate() || hasStopped.getAsBoolean()) {
-                throw doubt == null ? failure : doubt;
+        private void backOffOrThrow(RuntimeException failure) {
+            boolean isAmbiguous = failure instanceof AskTimeout || failure instanceof WriteFailed;
+            ambiguousFailure = isAmbiguous ? failure : ambiguousFailure;
+            if (failure instanceof UnserializableMessage || isPastDeadline() || isNodeStopped.getAsBoolean()) {
+                throw ambiguousFailure == null ? failure : ambiguousFailure;
             }
-            Waits.ends(new CompletableFuture<>(), PAUSE);
+            BlockingWaits.awaitDone(new CompletableFuture<>(), RETRY_DELAY);
         }
     }
 }

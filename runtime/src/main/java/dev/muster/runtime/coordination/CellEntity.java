@@ -17,9 +17,9 @@ final class CellEntity extends DurableEntity<CellEntity, CellState> {
         super(CellState.EMPTY);
         on(Read.class, read -> reply(state().content()));
         on(Write.class, write -> {
-            CellState next = state().written(write.writer(), write.next());
+            CellState next = state().applyWrite(write.writer(), write.next());
             CellState.WriteResult result =
-                    next.resultOf(write.writer(), write.next().version());
+                    next.resultOfWrite(write.writer(), write.next().version());
             return next.equals(state()) ? reply(result) : save(next).thenReply(stored -> result);
         });
     }

@@ -14,7 +14,7 @@ import java.util.List;
 @Pure
 @Wire("CellState")
 record CellState(Content content, List<Long> writers) {
-    static final int MOST_WRITERS = 256;
+    static final int MAX_REMEMBERED_WRITES = 256;
     static final CellState EMPTY = new CellState(new Content(0, "", new byte[0]), List.of());
 
     /**
@@ -41,18 +41,19 @@ record CellState(Content content, List<Long> writers) {
         writers = List.copyOf(writers);
     }
 
-    /** With {@code next}, if that is the version after the present one; otherwise as it is. */
-    CellState written(long writer, Content next) {
-        if (next.version() != content.version() + 1) {
+    /** With {@code newContent}, if that is the version after the present one; otherwise as it is. */
+    CellState applyWrite(long writeId, Content newContent) {
+        if (newContent.version() != content.version() + 1) {
             return this;
         }
-        List<Long> last = new ArrayList<>(writers.subList(writers.size() < MOST_WRITERS ? 0 : 1, writers.size()));
-        last.add(writer);
-        return new CellState(next, last);
+        List<Long> recentWriteIds =
+                new ArrayList<>(writers.subList(writers.size() < MAX_REMEMBERED_WRITES ? 0 : 1, writers.size()));
+        recentWriteIds.add(writeId);
+        return new CellState(newContent, recentWriteIds);
     }
 
-    WriteResult resultOf(long writer, long version) {
-        if (writers.contains(writer)) {
+    WriteResult resultOfWrite(long writeId, long version) {
+        if (writers.contains(writeId)) {
             return WriteResult.WRITTEN;
         }
         return content.version() - version < writers.size() ? WriteResult.CONFLICT : WriteResult.FORGOTTEN;

@@ -8,11 +8,11 @@ import java.util.function.BooleanSupplier;
 /** The cells of a cluster. Thread safe. */
 public final class Cells {
     private final Sharding sharding;
-    private final BooleanSupplier hasStopped;
+    private final BooleanSupplier isNodeStopped;
 
-    Cells(Sharding sharding, BooleanSupplier hasStopped) {
+    Cells(Sharding sharding, BooleanSupplier isNodeStopped) {
         this.sharding = sharding;
-        this.hasStopped = hasStopped;
+        this.isNodeStopped = isNodeStopped;
     }
 
     /**
@@ -25,6 +25,8 @@ public final class Cells {
     public <T> Cell<T> get(String name, Class<T> type) {
         Objects.requireNonNull(type, "the type of a cell must not be null");
         return new Cell<>(
-                sharding.entity(CellEntity.class, Coordination.checked(name)), new ValueCodec<>(type), hasStopped);
+                sharding.entity(CellEntity.class, Coordination.requireValidName(name)),
+                new ValueCodec<>(type),
+                isNodeStopped);
     }
 }

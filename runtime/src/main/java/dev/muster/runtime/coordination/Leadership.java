@@ -14,15 +14,15 @@ import org.slf4j.Logger;
 /** This node as a candidate to lead under one name. A thread of its own starts and closes the subject. Thread safe. */
 public final class Leadership implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Leadership.class);
-    private static final Duration LEAST_BACKOFF = Duration.ofMillis(100);
-    private static final Duration MOST_BACKOFF = Duration.ofSeconds(30);
+    private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
 
     private final LockClient client;
-    private final String id;
+    private final String lockId;
     private final Subject subject;
     private final Thread thread;
     private final CompletableFuture<Boolean> resigned = new CompletableFuture<>();
-    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private volatile @Nullable Term term;
 
     /** What runs on the leader. */
@@ -32,17 +32,17 @@ public final class Leadership implements AutoCloseable {
         AutoCloseable start(Term term) throws Exception;
     }
 
-    Leadership(LockClient client, String id, Subject subject) {
+    Leadership(LockClient client, String lockId, Subject subject) {
         this.client = client;
-        this.id = id;
+        this.lockId = lockId;
         this.subject = subject;
-        this.thread = new Thread(this::run, "muster-" + id.replaceAll("\\p{Cntrl}", "?"));
+        this.thread = new Thread(this::runElectionLoop, "muster-" + lockId.replaceAll("\\p{Cntrl}", "?"));
         thread.setDaemon(true);
     }
 
     /** The present term, if this node leads. */
     public Optional<Term> term() {
-        return Optional.ofNullable(term).filter(present -> !present.isOver());
+        return Optional.ofNullable(term).filter(currentTerm -> !currentTerm.isOver());
     }
 
     /** Stops being a candidate. If this node leads, its subject is closed before another starts; this waits for that, for at most 30 seconds. */
@@ -50,7 +50,7 @@ public final class Leadership implements AutoCloseable {
     public void close() {
         Future<?> end = resign();
         if (!thread.equals(Thread.currentThread())) {
-            Waits.ends(end, Coordination.PATIENCE);
+            BlockingWaits.awaitDone(end, Coordination.DEFAULT_TIMEOUT);
         }
     }
 
@@ -61,65 +61,70 @@ public final class Leadership implements AutoCloseable {
     /** The result completes when the subject is closed and its place is free. */
     CompletableFuture<Boolean> resign() {
         resigned.complete(true);
-        return ended;
+        return finished;
     }
 
-    boolean hasEnded() {
-        return ended.isDone();
+    boolean isFinished() {
+        return finished.isDone();
     }
 
     /** The pause after a failure: twice the one before, unless the subject had run for longer than any pause. */
-    static Duration backoff(Duration before, Duration ran) {
-        return before.isZero() || ran.compareTo(MOST_BACKOFF) > 0
-                ? LEAST_BACKOFF
-                : Collections.min(List.of(before.multipliedBy(2), MOST_BACKOFF));
+    static Duration nextBackoff(Duration previousBackoff, Duration runTime) {
+        return previousBackoff.isZero() || runTime.compareTo(MAX_BACKOFF) > 0
+                ? MIN_BACKOFF
+                : Collections.min(List.of(previousBackoff.multipliedBy(2), MAX_BACKOFF));
     }
 
-    private void run() {
-        Duration pause = Duration.ZERO;
+    private void runElectionLoop() {
+        Duration backoff = Duration.ZERO;
         while (!resigned.isDone()) {
-            long beginNanos = System.nanoTime();
-            try (Lock lock = awaitTurn()) {
-                beginNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
+            try (Lock lock = awaitElection()) {
+                startNanos = System.nanoTime();
                 if (lock != null) {
-                    serve(new Term(lock, resigned::isDone));
+                    runTerm(new Term(lock, resigned::isDone));
                 }
             } catch (Throwable failure) { // whatever the subject throws
-                pause = backoff(pause, Duration.ofNanos(System.nanoTime() - beginNanos));
-                LOG.warn("[{}] has failed; this node is no candidate for [{}] ms", id, pause.toMillis(), failure);
+                backoff = nextBackoff(backoff, Duration.ofNanos(System.nanoTime() - startNanos));
+                LOG.warn(
+                        "[{}] failed on this node, which will rejoin the leader election in [{}] ms",
+                        lockId,
+                        backoff.toMillis(),
+                        failure);
                 Thread.interrupted(); // the subject may have left it set
-                Waits.ends(resigned, pause);
+                BlockingWaits.awaitDone(resigned, backoff);
             }
         }
-        ended.complete(true);
+        finished.complete(true);
     }
 
     /** Waits until this node has the lock and a lease; null if it resigns first. */
-    private @Nullable Lock awaitTurn() {
-        LockClient.Ticket ticket = client.claim(id, 1, 1);
+    private @Nullable Lock awaitElection() {
+        LockClient.ClaimTicket ticket = client.submitClaim(lockId, 1, 1);
         CompletableFuture.anyOf(ticket.token(), resigned).join();
         while (!resigned.isDone()) {
-            if (client.mayAct()) {
+            if (client.areGrantsValid()) {
                 return new Lock(client, ticket);
             }
             Thread.interrupted();
-            Waits.ends(resigned, Waits.LEASE_CHECK);
+            BlockingWaits.awaitDone(resigned, BlockingWaits.LEASE_CHECK_INTERVAL);
         }
         client.releaseAndWait(ticket);
         return null;
     }
 
-    private void serve(Term begun) throws Throwable {
-        term = begun;
-        LOG.info("[{}] begins a term on this node with token [{}]", id, begun.token());
-        try (AutoCloseable running = subject.start(begun)) {
-            Objects.requireNonNull(running, "the subject must return what is to be closed at the end of its term");
-            Optional<Throwable> failure = begun.awaitEnd();
+    private void runTerm(Term newTerm) throws Throwable {
+        term = newTerm;
+        LOG.info("[{}] began a leadership term on this node with fencing token [{}]", lockId, newTerm.token());
+        try (AutoCloseable running = subject.start(newTerm)) {
+            Objects.requireNonNull(
+                    running, "the subject must return an AutoCloseable to close at the end of its term, returned null");
+            Optional<Throwable> failure = newTerm.awaitEnd();
             if (failure.isPresent()) {
                 throw failure.get();
             }
         } finally {
-            LOG.info("[{}] has ended its term with token [{}]", id, begun.token());
+            LOG.info("[{}] ended its leadership term with fencing token [{}]", lockId, newTerm.token());
         }
     }
 }

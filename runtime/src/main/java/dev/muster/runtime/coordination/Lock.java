@@ -3,11 +3,11 @@ package dev.muster.runtime.coordination;
 /** A lock, or permits of a semaphore, that this node holds until it closes them or is removed from the cluster. Any thread may use and close it. */
 public final class Lock implements AutoCloseable {
     private final LockClient client;
-    private final LockClient.Ticket ticket;
+    private final LockClient.ClaimTicket ticket;
     private final long token;
     private volatile boolean isClosed;
 
-    Lock(LockClient client, LockClient.Ticket ticket) {
+    Lock(LockClient client, LockClient.ClaimTicket ticket) {
         this.client = client;
         this.ticket = ticket;
         this.token = ticket.token().join();
@@ -26,7 +26,7 @@ public final class Lock implements AutoCloseable {
      * nobody else had the lock in between, and this is true again. Needs no network.
      */
     public boolean isHeld() {
-        return !isClosed && client.mayAct();
+        return !isClosed && client.areGrantsValid();
     }
 
     /**
@@ -41,6 +41,6 @@ public final class Lock implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "[" + ticket.id() + "] with token " + token;
+        return "[" + ticket.lockId() + "] with token " + token;
     }
 }

@@ -17,84 +17,88 @@ import java.util.function.LongPredicate;
 @Wire("muster-lock")
 final class LockEntity extends DurableEntity<LockEntity, LockState> {
     /** A poll is answered after this time at the latest, so that its sender can tell a long wait from a lost request. */
-    private static final Duration LONGEST_POLL = Duration.ofSeconds(2);
+    private static final Duration MAX_POLL_DURATION = Duration.ofSeconds(2);
 
-    private final Members members;
+    private final LockMembership membership;
     /** At most one for each node. */
-    private final Map<Long, Waiting<Grants>> polls = new HashMap<>();
+    private final Map<Long, Waiting<LockGrants>> pendingPolls = new HashMap<>();
 
-    private boolean hasTimer;
+    private boolean isPollTimerSet;
 
     /** States all claims of a node. */
     @Wire("Update")
-    record Update(long node, long version, List<Claim> claims) implements Request<LockEntity, Grants> {}
+    record Update(long node, long version, List<LockClaim> claims) implements Request<LockEntity, LockGrants> {}
 
     /** Waits until the node has a grant after the last one that it knows. */
     @Wire("Poll")
-    record Poll(long node, long knownToken) implements Request<LockEntity, Grants> {}
+    record Poll(long node, long knownToken) implements Request<LockEntity, LockGrants> {}
 
     /** Answers all polls. */
     @Wire("Wake")
     record Wake() implements Request<LockEntity, Void> {}
 
-    LockEntity(Members members) {
-        super(LockState.UNUSED);
-        this.members = members;
+    LockEntity(LockMembership membership) {
+        super(LockState.EMPTY);
+        this.membership = membership;
         on(
                 Update.class,
-                update -> answer(
-                        update.node(), served(state().stated(update.node(), update.version(), update.claims()))));
-        on(Poll.class, this::poll);
+                update -> saveAndReply(
+                        update.node(),
+                        grantWaitingClaims(state().withNodeClaims(update.node(), update.version(), update.claims()))));
+        on(Poll.class, this::onPoll);
         on(Wake.class, wake -> {
-            hasTimer = false;
-            members.unwatch(id());
-            answerPolls(node -> true);
+            isPollTimerSet = false;
+            membership.unsubscribeFromTerminations(id());
+            replyToPolls(node -> true);
             return done();
         });
     }
 
     @Override
     protected void onPassivate() {
-        members.unwatch(id());
+        membership.unsubscribeFromTerminations(id());
     }
 
-    private Effect<Grants> poll(Poll poll) {
-        members.watch(id()); // before the look at the members, so that no end falls in between
-        if (!hasTimer) {
-            hasTimer = true;
-            timers().after("polls", LONGEST_POLL, new Wake());
+    private Effect<LockGrants> onPoll(Poll poll) {
+        membership.subscribeToTerminations(id()); // before the look at the members, so that no end falls in between
+        if (!isPollTimerSet) {
+            isPollTimerSet = true;
+            timers().after("polls", MAX_POLL_DURATION, new Wake());
         }
-        answerPolls(node -> node == poll.node());
-        LockState next = served(state());
-        return next.equals(state()) && !next.hasGrantAfter(poll.node(), poll.knownToken())
-                ? replyLater(polls.computeIfAbsent(poll.node(), node -> new Waiting<>()))
-                : answer(poll.node(), next);
+        replyToPolls(node -> node == poll.node());
+        LockState newState = grantWaitingClaims(state());
+        return newState.equals(state()) && !newState.hasGrantAfterToken(poll.node(), poll.knownToken())
+                ? replyLater(pendingPolls.computeIfAbsent(poll.node(), node -> new Waiting<>()))
+                : saveAndReply(poll.node(), newState);
     }
 
     /** The stored token orders the grants. The clock only keeps tokens growing where a store has lost its last writes, or comes from a backup. */
-    private LockState served(LockState stated) {
-        Comparator<Claim> order =
-                LockKind.LEADER.isKindOf(id()) ? Candidate.order(members.candidates()) : LockState.BY_ARRIVAL;
-        return stated.without(members::hasEnded).served(order, TimeUnit.MILLISECONDS.toMicros(now().toEpochMilli()));
+    private LockState grantWaitingClaims(LockState lockState) {
+        Comparator<LockClaim> order = LockKind.LEADER.matchesEntityId(id())
+                ? LeaderCandidate.successionOrder(membership.leaderCandidates())
+                : LockState.BY_ARRIVAL;
+        return lockState
+                .withoutTerminatedNodes(membership::isKnownTerminated)
+                .grantWaitingClaims(order, TimeUnit.MILLISECONDS.toMicros(now().toEpochMilli()));
     }
 
-    private Effect<Grants> answer(long asker, LockState next) {
-        if (next.equals(state())) {
-            return reply(next.grantsOf(asker, members::isMember));
+    private Effect<LockGrants> saveAndReply(long requesterUid, LockState newState) {
+        if (newState.equals(state())) {
+            return reply(newState.grantsForNode(requesterUid, membership::isMember));
         }
-        long tokenBefore = state().lastToken();
-        return save(next).thenReply(stored -> {
-            answerPolls(node -> stored.hasGrantAfter(node, tokenBefore));
-            return stored.grantsOf(asker, members::isMember);
+        long previousToken = state().lastToken();
+        return save(newState).thenReply(stored -> {
+            replyToPolls(node -> stored.hasGrantAfterToken(node, previousToken));
+            return stored.grantsForNode(requesterUid, membership::isMember);
         });
     }
 
-    private void answerPolls(LongPredicate isDue) {
-        polls.forEach((node, poll) -> {
-            if (isDue.test(node)) {
-                poll.replyAll(state().grantsOf(node, members::isMember));
+    private void replyToPolls(LongPredicate nodeFilter) {
+        pendingPolls.forEach((node, poll) -> {
+            if (nodeFilter.test(node)) {
+                poll.replyAll(state().grantsForNode(node, membership::isMember));
             }
         });
-        polls.keySet().removeIf(isDue::test);
+        pendingPolls.keySet().removeIf(nodeFilter::test);
     }
 }

@@ -13,11 +13,11 @@ enum LockKind {
         this.prefix = prefix;
     }
 
-    String idOf(String name) {
-        return prefix + Coordination.checked(name);
+    String toEntityId(String name) {
+        return prefix + Coordination.requireValidName(name);
     }
 
-    boolean isKindOf(String id) {
-        return id.startsWith(prefix);
+    boolean matchesEntityId(String entityId) {
+        return entityId.startsWith(prefix);
     }
 }

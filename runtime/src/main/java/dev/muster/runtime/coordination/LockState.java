@@ -23,11 +23,11 @@ import java.util.function.LongPredicate;
  */
 @Pure
 @Wire("LockState")
-record LockState(long lastToken, List<Claim> claims, Map<Long, Long> versions) {
-    static final LockState UNUSED = new LockState(0, List.of(), Map.of());
+record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> versions) {
+    static final LockState EMPTY = new LockState(0, List.of(), Map.of());
 
     /** Leaves waiters in the order of their arrival. */
-    static final Comparator<Claim> BY_ARRIVAL = Comparator.comparingInt(claim -> 0);
+    static final Comparator<LockClaim> BY_ARRIVAL = Comparator.comparingInt(claim -> 0);
 
     LockState {
         claims = List.copyOf(claims);
@@ -35,75 +35,77 @@ record LockState(long lastToken, List<Claim> claims, Map<Long, Long> versions) {
     }
 
     /** With exactly these claims of a node. Those that it had before keep their places and tokens. */
-    LockState stated(long node, long version, List<Claim> wanted) {
-        if (version <= versions.getOrDefault(node, 0L)) {
+    LockState withNodeClaims(long nodeUid, long version, List<LockClaim> nodeClaims) {
+        if (version <= versions.getOrDefault(nodeUid, 0L)) {
             return this;
         }
-        Map<Long, Claim> added = new LinkedHashMap<>();
-        wanted.forEach(claim -> added.put(claim.number(), claim.grantedWith(0)));
-        List<Claim> next = new ArrayList<>();
-        for (Claim claim : claims) {
-            if (claim.node() != node || added.remove(claim.number()) != null) {
-                next.add(claim);
+        Map<Long, LockClaim> added = new LinkedHashMap<>();
+        nodeClaims.forEach(claim -> added.put(claim.number(), claim.withToken(0)));
+        List<LockClaim> newClaims = new ArrayList<>();
+        for (LockClaim claim : claims) {
+            if (claim.node() != nodeUid || added.remove(claim.number()) != null) {
+                newClaims.add(claim);
             }
         }
-        next.addAll(added.values());
-        Map<Long, Long> raised = new TreeMap<>(versions);
-        raised.put(node, version);
-        return new LockState(lastToken, next, raised);
+        newClaims.addAll(added.values());
+        Map<Long, Long> newVersions = new TreeMap<>(versions);
+        newVersions.put(nodeUid, version);
+        return new LockState(lastToken, newClaims, newVersions);
     }
 
     /** Without the nodes that can never act again. */
-    LockState without(LongPredicate hasEnded) {
-        Map<Long, Long> left = new TreeMap<>(versions);
-        if (!left.keySet().removeIf(hasEnded::test)) {
+    LockState withoutTerminatedNodes(LongPredicate isTerminated) {
+        Map<Long, Long> remainingVersions = new TreeMap<>(versions);
+        if (!remainingVersions.keySet().removeIf(isTerminated::test)) {
             return this;
         }
         return new LockState(
                 lastToken,
-                claims.stream().filter(claim -> left.containsKey(claim.node())).toList(),
-                left);
+                claims.stream()
+                        .filter(claim -> remainingVersions.containsKey(claim.node()))
+                        .toList(),
+                remainingVersions);
     }
 
     /**
      * With waiters served up to the first that does not fit; nobody passes that one. Where claims disagree about the capacity, as those of two releases
      * may, the smallest among the holders counts.
      *
-     * @param leastToken no new token is lower
+     * @param minToken no new token is lower
      */
-    LockState served(Comparator<Claim> order, long leastToken) {
-        List<Claim> holdersFirst = new ArrayList<>(claims);
+    LockState grantWaitingClaims(Comparator<LockClaim> order, long minToken) {
+        List<LockClaim> holdersFirst = new ArrayList<>(claims);
         holdersFirst.sort(
-                Comparator.comparing((Claim claim) -> !claim.isGranted()).thenComparing(order));
-        List<Claim> next = new ArrayList<>(claims);
+                Comparator.comparing((LockClaim claim) -> !claim.isGranted()).thenComparing(order));
+        List<LockClaim> newClaims = new ArrayList<>(claims);
         long token = lastToken;
-        long taken = 0;
+        long takenPermits = 0;
         int capacity = Integer.MAX_VALUE;
-        for (Claim claim : holdersFirst) {
-            taken += claim.permits();
+        for (LockClaim claim : holdersFirst) {
+            takenPermits += claim.permits();
             capacity = Math.min(capacity, claim.capacity());
-            if (taken > capacity) {
+            if (takenPermits > capacity) {
                 break;
             }
             if (!claim.isGranted()) {
-                token = Math.max(token + 1, leastToken);
-                next.set(next.indexOf(claim), claim.grantedWith(token));
+                token = Math.max(token + 1, minToken);
+                newClaims.set(newClaims.indexOf(claim), claim.withToken(token));
             }
         }
-        return token == lastToken ? this : new LockState(token, next, versions);
+        return token == lastToken ? this : new LockState(token, newClaims, versions);
     }
 
     /** What a node is told. */
-    Grants grantsOf(long node, LongPredicate isMember) {
-        List<Claim> granted = claims.stream().filter(Claim::isGranted).toList();
-        return new Grants(
-                granted.stream().filter(claim -> claim.node() == node).toList(),
+    LockGrants grantsForNode(long nodeUid, LongPredicate isMember) {
+        List<LockClaim> granted = claims.stream().filter(LockClaim::isGranted).toList();
+        return new LockGrants(
+                granted.stream().filter(claim -> claim.node() == nodeUid).toList(),
                 granted.isEmpty() ? 0 : granted.get(0).node(),
                 claims.stream().allMatch(claim -> isMember.test(claim.node())));
     }
 
     /** Whether a node holds permits with a later token than this. */
-    boolean hasGrantAfter(long node, long token) {
-        return claims.stream().anyMatch(claim -> claim.node() == node && claim.token() > token);
+    boolean hasGrantAfterToken(long nodeUid, long token) {
+        return claims.stream().anyMatch(claim -> claim.node() == nodeUid && claim.token() > token);
     }
 }

@@ -21,11 +21,11 @@ public final class Locks {
     /**
      * Waits for a lock.
      *
-     * @param wait how long at most, including the round trip; positive
+     * @param timeout how long at most, including the round trip; positive
      * @throws NotAcquired when the time is up, or the thread is interrupted
      */
-    public Lock acquire(String name, Duration wait) {
-        return lock(name).acquire(1, wait);
+    public Lock acquire(String name, Duration timeout) {
+        return semaphoreForLock(name).acquire(1, timeout);
     }
 
     /**
@@ -34,7 +34,7 @@ public final class Locks {
      * @throws NotAcquired when the cluster does not say within 30 seconds, or the thread is interrupted
      */
     public Optional<Lock> tryAcquire(String name) {
-        return lock(name).tryAcquire(1);
+        return semaphoreForLock(name).tryAcquire(1);
     }
 
     /**
@@ -46,14 +46,14 @@ public final class Locks {
         if (permits < 1) {
             throw new IllegalArgumentException("a semaphore must have at least 1 permit, had " + permits);
         }
-        return new Semaphore(client, LockKind.SEMAPHORE.idOf(name), permits);
+        return new Semaphore(client, LockKind.SEMAPHORE.toEntityId(name), permits);
     }
 
     LockClient client() {
         return client;
     }
 
-    private Semaphore lock(String name) {
-        return new Semaphore(client, LockKind.LOCK.idOf(name), 1);
+    private Semaphore semaphoreForLock(String name) {
+        return new Semaphore(client, LockKind.LOCK.toEntityId(name), 1);
     }
 }

@@ -13,101 +13,103 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 final class NodeClaims {
-    private static final long FIRST_PAUSE_MILLIS = 10;
-    private static final long LONGEST_PAUSE_MILLIS = 500;
+    private static final long MIN_BACKOFF_MILLIS = 10;
+    private static final long MAX_BACKOFF_MILLIS = 500;
 
-    private final Map<Long, Claim> open = new LinkedHashMap<>();
+    private final Map<Long, LockClaim> openClaims = new LinkedHashMap<>();
     private long version;
     private long knownToken;
-    private long requests;
-    private long pauseMillis;
+    private long requestCount;
+    private long backoffMillis;
     /** The request whose answer counts. */
-    private @Nullable Send underWay;
+    private @Nullable SendRequest requestInFlight;
 
     /** What is to be done. */
     sealed interface Output {}
 
     /**
-     * Asks the lock after a pause, and comes back with {@link #answered} or {@link #failed}.
+     * Asks the lock after a pause, and comes back with {@link #onReply} or {@link #onRequestFailed}.
      *
      * @param isPoll whether the lock has this version already, and may keep its answer until it has a grant after {@code knownToken}
      */
-    record Send(long serial, long version, List<Claim> claims, boolean isPoll, long knownToken, long pauseMillis)
+    record SendRequest(
+            long serial, long version, List<LockClaim> claims, boolean isPoll, long knownToken, long delayMillis)
             implements Output {}
 
     /** A claim has its permits. */
-    record Granted(long number, long token) implements Output {}
+    record Granted(long claimNumber, long token) implements Output {}
 
     /** All changes up to this version are stored, and claims among them that were not granted have to wait. */
     record Confirmed(long version) implements Output {}
 
     /** Adds a claim. Its number is the new version, and must be higher than any that this node has used for the lock. */
-    List<Output> add(Claim claim) {
-        open.put(claim.number(), claim);
-        return changed(claim.number());
+    List<Output> addClaim(LockClaim claim) {
+        openClaims.put(claim.number(), claim);
+        return onClaimsChanged(claim.number());
     }
 
     /** Releases a claim, or gives up waiting. */
-    List<Output> remove(long number, long nextVersion) {
-        open.remove(number);
-        return changed(nextVersion);
+    List<Output> removeClaim(long claimNumber, long nextVersion) {
+        openClaims.remove(claimNumber);
+        return onClaimsChanged(nextVersion);
     }
 
-    List<Output> answered(Send request, Grants grants) {
-        if (!request.equals(underWay)) {
+    List<Output> onReply(SendRequest request, LockGrants grants) {
+        if (!request.equals(requestInFlight)) {
             return List.of();
         }
-        underWay = null;
-        pauseMillis = 0;
+        requestInFlight = null;
+        backoffMillis = 0;
         List<Output> outputs = new ArrayList<>();
-        for (Claim granted : grants.own()) {
+        for (LockClaim granted : grants.own()) {
             knownToken = Math.max(knownToken, granted.token());
-            Claim before = open.replace(granted.number(), granted);
-            if (before != null && !before.isGranted()) {
+            LockClaim previous = openClaims.replace(granted.number(), granted);
+            if (previous != null && !previous.isGranted()) {
                 outputs.add(new Granted(granted.number(), granted.token()));
             }
         }
-        boolean isWaiting = open.values().stream().anyMatch(claim -> !claim.isGranted());
+        boolean isWaiting = openClaims.values().stream().anyMatch(claim -> !claim.isGranted());
         if (isWaiting && !grants.isSettled()) {
-            outputs.add(statement(FIRST_PAUSE_MILLIS));
+            outputs.add(startUpdateRequest(MIN_BACKOFF_MILLIS));
             return outputs;
         }
         outputs.add(new Confirmed(request.version()));
         if (request.version() != version) {
-            outputs.add(statement(0));
+            outputs.add(startUpdateRequest(0));
         } else if (isWaiting) {
-            underWay = new Send(++requests, version, List.of(), true, knownToken, 0);
-            outputs.add(underWay);
+            requestInFlight = new SendRequest(++requestCount, version, List.of(), true, knownToken, 0);
+            outputs.add(requestInFlight);
         }
         return outputs;
     }
 
     /** The request may or may not have been carried out. */
-    List<Output> failed(Send request) {
-        if (!request.equals(underWay)) {
+    List<Output> onRequestFailed(SendRequest request) {
+        if (!request.equals(requestInFlight)) {
             return List.of();
         }
-        pauseMillis = Math.min(LONGEST_PAUSE_MILLIS, Math.max(FIRST_PAUSE_MILLIS, 2 * pauseMillis));
-        return List.of(statement(pauseMillis));
+        backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, 2 * backoffMillis));
+        return List.of(startUpdateRequest(backoffMillis));
     }
 
     /** The claims that hold or wait, in the order in which they were made. */
-    List<Claim> open() {
-        return List.copyOf(open.values());
+    List<LockClaim> openClaims() {
+        return List.copyOf(openClaims.values());
     }
 
     /** Whether it has no claims, and the lock knows that. */
     boolean isIdle() {
-        return open.isEmpty() && underWay == null;
+        return openClaims.isEmpty() && requestInFlight == null;
     }
 
-    private List<Output> changed(long nextVersion) {
+    private List<Output> onClaimsChanged(long nextVersion) {
         version = nextVersion;
-        return underWay == null || underWay.isPoll() ? List.of(statement(0)) : List.of();
+        return requestInFlight == null || requestInFlight.isPoll() ? List.of(startUpdateRequest(0)) : List.of();
     }
 
-    private Send statement(long afterMillis) {
-        underWay = new Send(++requests, version, List.copyOf(open.values()), false, knownToken, afterMillis);
-        return underWay;
+    private SendRequest startUpdateRequest(long delayMillis) {
+        requestInFlight = new SendRequest(
+                ++requestCount, version, List.copyOf(openClaims.values()), false, knownToken, delayMillis);
+        return requestInFlight;
     }
 }

@@ -17,7 +17,7 @@ public record OpenClaim(
         @Nullable Long token,
         @Nullable String waitsFor) {
     /** Those of the node that has these locks, in no order. */
-    public static List<OpenClaim> of(Locks locks) {
-        return locks.client().claims();
+    public static List<OpenClaim> listAll(Locks locks) {
+        return locks.client().listOpenClaims();
     }
 }

@@ -38,7 +38,7 @@ public final class Term {
     Optional<Throwable> awaitEnd() {
         while (!isOver()) {
             Thread.interrupted(); // the subject may have left it set
-            Waits.ends(end, Waits.LEASE_CHECK);
+            BlockingWaits.awaitDone(end, BlockingWaits.LEASE_CHECK_INTERVAL);
         }
         return end.join();
     }

@@ -18,11 +18,11 @@ public final class PrometheusText {
     public static String of(List<Metric> metrics) {
         PrometheusText page = new PrometheusText();
         for (Metric metric : metrics) {
-            page.head(metric.name(), metric.help(), metric.isCounter() ? "counter" : "gauge");
+            page.appendHeader(metric.name(), metric.help(), metric.isCounter() ? "counter" : "gauge");
             if (metric.label().isEmpty()) {
-                metric.values().values().forEach(value -> page.line(metric.name(), "", value));
+                metric.values().values().forEach(value -> page.appendSample(metric.name(), "", value));
             } else {
-                page.lines(metric.name(), metric.label(), metric.values());
+                page.appendSamples(metric.name(), metric.label(), metric.values());
             }
         }
         return page.text();
@@ -30,7 +30,7 @@ public final class PrometheusText {
 
     /** A value that goes up and down. */
     public PrometheusText gauge(String name, String help, double value) {
-        return head(name, help, "gauge").line(name, "", value);
+        return appendHeader(name, help, "gauge").appendSample(name, "", value);
     }
 
     /** A whole value that goes up and down. */
@@ -40,21 +40,21 @@ public final class PrometheusText {
 
     /** A value that only grows while the process lives; its name ends in {@code _total}. */
     public PrometheusText counter(String name, String help, long value) {
-        requireTotal(name);
-        return head(name, help, "counter").line(name, "", (double) value);
+        requireCounterSuffix(name);
+        return appendHeader(name, help, "counter").appendSample(name, "", (double) value);
     }
 
     /** A gauge of several values, told apart by one label. */
     public PrometheusText gauges(String name, String help, String label, SortedMap<String, ? extends Number> values) {
-        head(name, help, "gauge");
-        return lines(name, label, values);
+        appendHeader(name, help, "gauge");
+        return appendSamples(name, label, values);
     }
 
     /** A counter of several values, told apart by one label; its name ends in {@code _total}. */
     public PrometheusText counters(String name, String help, String label, SortedMap<String, ? extends Number> values) {
-        requireTotal(name);
-        head(name, help, "counter");
-        return lines(name, label, values);
+        requireCounterSuffix(name);
+        appendHeader(name, help, "counter");
+        return appendSamples(name, label, values);
     }
 
     /** The page so far. */
@@ -62,21 +62,22 @@ public final class PrometheusText {
         return text.toString();
     }
 
-    private static void requireTotal(String name) {
+    private static void requireCounterSuffix(String name) {
         if (!name.endsWith("_total")) {
             throw new IllegalArgumentException("the name of a counter must end in _total, was " + name);
         }
     }
 
-    private PrometheusText lines(String name, String label, SortedMap<String, ? extends Number> values) {
+    private PrometheusText appendSamples(String name, String label, SortedMap<String, ? extends Number> values) {
         values.forEach((labelValue, value) ->
-                line(name, "{" + label + "=\"" + escape(labelValue) + "\"}", value.doubleValue()));
+                appendSample(name, "{" + label + "=\"" + escape(labelValue) + "\"}", value.doubleValue()));
         return this;
     }
 
-    private PrometheusText head(String name, String help, String type) {
+    private PrometheusText appendHeader(String name, String help, String type) {
         if (!name.matches("muster_[a-z0-9_]+")) {
-            throw new IllegalArgumentException("a metric's name must be muster_ and lower case, was " + name);
+            throw new IllegalArgumentException(
+                    "a metric's name must start with muster_ and be in lower case, was " + name);
         }
         text.append("# HELP ")
                 .append(name)
@@ -88,7 +89,7 @@ public final class PrometheusText {
     }
 
     @SuppressWarnings("UnusedReturnValue") // chained by some callers only
-    private PrometheusText line(String name, String labels, double value) {
+    private PrometheusText appendSample(String name, String labels, double value) {
         boolean isWhole = value == Math.rint(value) && Math.abs(value) < 1e15;
         text.append(name).append(labels).append(' ');
         text.append(isWhole ? Long.toString((long) value) : String.format(Locale.ROOT, "%.6g", value));

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** Explains a refusal that is due to a certificate's usage extensions (RFC 5280, sections 4.2.1.3 and 4.2.1.12). */
 final class CertificateUsage {
-    private static final String ANY = "2.5.29.37.0";
+    private static final String ANY_PURPOSE = "2.5.29.37.0";
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final int DIGITAL_SIGNATURE = 0;
@@ -15,23 +15,25 @@ final class CertificateUsage {
     private CertificateUsage() {}
 
     /** Returns why a node cannot use the certificate, and the remedy, as the predicate of a sentence. */
-    static Optional<String> problem(X509Certificate certificate) {
+    static Optional<String> findUsageProblem(X509Certificate certificate) {
         boolean[] keyUsage = certificate.getKeyUsage();
         if (keyUsage != null && !keyUsage[DIGITAL_SIGNATURE]) {
             return Optional.of("does not allow signatures; issue one with the key usage digitalSignature");
         }
-        return missingPurpose(certificate);
+        return findMissingPurpose(certificate);
     }
 
-    /** Like {@link #problem}, but checks only the extended key usage. */
-    static Optional<String> missingPurpose(X509Certificate certificate) {
+    /** Like {@link #findUsageProblem}, but checks only the extended key usage. */
+    static Optional<String> findMissingPurpose(X509Certificate certificate) {
         List<String> purposes;
         try {
             purposes = certificate.getExtendedKeyUsage();
         } catch (CertificateParsingException e) {
             return Optional.of("has a malformed extended key usage; issue a new one");
         }
-        if (purposes == null || purposes.contains(ANY) || purposes.containsAll(List.of(SERVER_AUTH, CLIENT_AUTH))) {
+        if (purposes == null
+                || purposes.contains(ANY_PURPOSE)
+                || purposes.containsAll(List.of(SERVER_AUTH, CLIENT_AUTH))) {
             return Optional.empty();
         }
         return Optional.of("is not valid for TLS " + (purposes.contains(CLIENT_AUTH) ? "servers" : "clients")

@@ -27,7 +27,7 @@ final class Der {
     /** Parses bytes that hold exactly one value. */
     static Der parse(byte[] bytes) {
         List<Der> values = parseAll(bytes);
-        require(values.size() == 1);
+        requireWellFormed(values.size() == 1);
         return values.get(0);
     }
 
@@ -63,7 +63,7 @@ final class Der {
     }
 
     BigInteger integer() {
-        require(tag == INTEGER && content.length > 0);
+        requireWellFormed(tag == INTEGER && content.length > 0);
         return new BigInteger(content);
     }
 
@@ -73,33 +73,33 @@ final class Der {
 
     Der child(int index) {
         List<Der> children = children();
-        require(index < children.size());
+        requireWellFormed(index < children.size());
         return children.get(index);
     }
 
     private static List<Der> parseAll(byte[] bytes) {
         List<Der> values = new ArrayList<>();
-        int at = 0;
-        while (at < bytes.length) {
-            require(bytes.length - at >= 2);
-            int tag = bytes[at++] & 0xFF;
-            int length = bytes[at++] & 0xFF;
+        int offset = 0;
+        while (offset < bytes.length) {
+            requireWellFormed(bytes.length - offset >= 2);
+            int tag = bytes[offset++] & 0xFF;
+            int length = bytes[offset++] & 0xFF;
             if (length >= 0x80) {
                 int lengthBytes = length - 0x80;
-                require(lengthBytes >= 1 && lengthBytes <= 3 && lengthBytes <= bytes.length - at);
+                requireWellFormed(lengthBytes >= 1 && lengthBytes <= 3 && lengthBytes <= bytes.length - offset);
                 length = 0;
                 for (int i = 0; i < lengthBytes; i++) {
-                    length = (length << 8) | (bytes[at++] & 0xFF);
+                    length = (length << 8) | (bytes[offset++] & 0xFF);
                 }
             }
-            require(length <= bytes.length - at);
-            values.add(new Der(tag, Arrays.copyOfRange(bytes, at, at + length)));
-            at += length;
+            requireWellFormed(length <= bytes.length - offset);
+            values.add(new Der(tag, Arrays.copyOfRange(bytes, offset, offset + length)));
+            offset += length;
         }
         return values;
     }
 
-    private static void require(boolean isWellFormed) {
+    private static void requireWellFormed(boolean isWellFormed) {
         if (!isWellFormed) {
             throw new IllegalArgumentException("malformed DER");
         }

@@ -14,38 +14,38 @@ public sealed interface Hello extends DeadLetterSuppression {
     /**
      * Asks a node who it is.
      *
-     * @param mark what the asking node has left in its journal; empty if that is none that could be copied
+     * @param marker what the asking node has left in its journal; empty if that is none that could be copied
      */
-    record Question(int version, String mark) implements Hello {}
+    record Request(int version, String marker) implements Hello {}
 
     /**
      * Says who a node is.
      *
      * @param clusterName the cluster it belongs to
-     * @param protocol its protocol table
+     * @param protocolSummary its protocol table
      * @param shards its number of shards
-     * @param journal where it writes events
+     * @param journalIdentity where it writes events
      * @param version the version of this exchange that it speaks
-     * @param sight whether the mark of the question is in its journal
+     * @param markerStatus whether the mark of the question is in its journal
      * @param settings those that all members have alike
      */
-    record Answer(
+    record Response(
             String clusterName,
-            Protocol protocol,
+            ProtocolSummary protocolSummary,
             int shards,
-            Journal journal,
+            JournalIdentity journalIdentity,
             int version,
-            Sight sight,
-            CommonValues settings)
+            MarkerStatus markerStatus,
+            DowningSettingValues settings)
             implements Hello {
         /** The same to somebody whose mark was looked for. */
-        Answer with(Sight seen) {
-            return new Answer(clusterName, protocol, shards, journal, version, seen, settings);
+        Response withMarkerStatus(MarkerStatus status) {
+            return new Response(clusterName, protocolSummary, shards, journalIdentity, version, status, settings);
         }
     }
 
     /** Whether a node finds the mark of another in its own journal. */
-    enum Sight {
+    enum MarkerStatus {
         /** It has not looked: there was no mark, it has no file, or it is of an earlier release. */
         NONE,
         /** Both have the same journal. */
@@ -64,11 +64,11 @@ public sealed interface Hello extends DeadLetterSuppression {
      *
      * @param hash the hash of the whole table
      * @param lines its first lines, sorted; see {@link ProtocolExcerpt}
-     * @param isWhole whether these are all lines
-     * @param mayDiffer whether the node serves beside others with another protocol, which those of the first releases do not
+     * @param isComplete whether these are all lines
+     * @param supportsMixedReleases whether the node serves beside others with another protocol, which those of the first releases do not
      */
-    record Protocol(String hash, List<String> lines, boolean isWhole, boolean mayDiffer) {
-        public Protocol {
+    record ProtocolSummary(String hash, List<String> lines, boolean isComplete, boolean supportsMixedReleases) {
+        public ProtocolSummary {
             lines = List.copyOf(lines);
         }
     }
@@ -77,10 +77,10 @@ public sealed interface Hello extends DeadLetterSuppression {
      * The journal of a node.
      *
      * @param id the identity of its file; empty if no entity of the node writes events
-     * @param folder where it is, for people; empty if the id is
+     * @param location where it is, for people; empty if the id is
      */
-    record Journal(String id, String folder) {
+    record JournalIdentity(String id, String location) {
         /** No entity writes events. */
-        public static final Journal NONE = new Journal("", "");
+        public static final JournalIdentity NONE = new JournalIdentity("", "");
     }
 }

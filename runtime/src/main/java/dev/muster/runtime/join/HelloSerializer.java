@@ -18,21 +18,21 @@ import org.apache.pekko.serialization.SerializerWithStringManifest;
 public final class HelloSerializer extends SerializerWithStringManifest {
     public static final int IDENTIFIER = 47_110;
 
-    private static final String QUESTION = "q";
-    private static final String ANSWER = "a";
+    private static final String REQUEST_MANIFEST = "q";
+    private static final String RESPONSE_MANIFEST = "a";
     /** Any version is read: what this one knows comes first in all of them. */
-    private static final int NEWEST = 255;
+    private static final int MAX_FRAME_VERSION = 255;
 
     private static final int MAX_SHARDS = 1 << 20;
     private static final int MAX_TEXT_BYTES = 1_024;
     private static final int MAX_SETTINGS = 100;
     /** By their numbers on the wire. */
-    private static final List<Hello.Sight> SIGHTS =
-            List.of(Hello.Sight.NONE, Hello.Sight.FOUND, Hello.Sight.MISSING, Hello.Sight.UNCLEAR);
+    private static final List<Hello.MarkerStatus> MARKER_STATUSES = List.of(
+            Hello.MarkerStatus.NONE, Hello.MarkerStatus.FOUND, Hello.MarkerStatus.MISSING, Hello.MarkerStatus.UNCLEAR);
 
     /** Made by Pekko. */
     public HelloSerializer(ExtendedActorSystem system) {
-        system.log().debug("the hello serializer is loaded");
+        system.log().debug("Loaded the serializer for join handshakes");
     }
 
     @Override
@@ -42,18 +42,18 @@ public final class HelloSerializer extends SerializerWithStringManifest {
 
     @Override
     public String manifest(Object message) {
-        return message instanceof Hello.Question ? QUESTION : ANSWER;
+        return message instanceof Hello.Request ? REQUEST_MANIFEST : RESPONSE_MANIFEST;
     }
 
     @Override
     public byte[] toBinary(Object message) {
-        if (message instanceof Hello.Question question) {
-            return write(question);
-        } else if (message instanceof Hello.Answer answer) {
-            return write(answer);
+        if (message instanceof Hello.Request request) {
+            return write(request);
+        } else if (message instanceof Hello.Response response) {
+            return write(response);
         } else {
             throw new IllegalArgumentException(
-                    "cannot write a " + message.getClass().getName());
+                    "cannot serialize a " + message.getClass().getName());
         }
     }
 
@@ -61,81 +61,94 @@ public final class HelloSerializer extends SerializerWithStringManifest {
     public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
         try {
             return switch (manifest) {
-                case QUESTION -> readQuestion(bytes);
-                case ANSWER -> readAnswer(bytes);
-                default -> throw new NotSerializableException("unknown hello '" + manifest + "'");
+                case REQUEST_MANIFEST -> readRequest(bytes);
+                case RESPONSE_MANIFEST -> readResponse(bytes);
+                default ->
+                    throw new NotSerializableException("unknown manifest of a join handshake: '" + manifest + "'");
             };
         } catch (MalformedFrameException e) {
-            if (manifest.equals(ANSWER)) {
+            if (manifest.equals(RESPONSE_MANIFEST)) {
                 // Dropping it would look as if nobody had answered.
                 return new Hello.Unreadable(String.valueOf(e.getMessage()));
             }
-            throw new NotSerializableException("a malformed hello: " + e.getMessage());
+            throw new NotSerializableException("malformed join handshake request: " + e.getMessage());
         }
     }
 
-    private static byte[] write(Hello.Question question) {
-        return new FrameWriter(question.version()).string(question.mark()).toBytes();
+    private static byte[] write(Hello.Request request) {
+        return new FrameWriter(request.version()).writeString(request.marker()).toBytes();
     }
 
-    private static byte[] write(Hello.Answer answer) {
-        FrameWriter frame = new FrameWriter(answer.version())
-                .string(answer.clusterName())
-                .string(answer.protocol().hash())
-                .varint(answer.shards())
-                .varint(answer.protocol().lines().size());
-        answer.protocol().lines().forEach(frame::string);
-        frame.varint(answer.protocol().isWhole() ? 1 : 0)
-                .string(ProtocolExcerpt.cut(answer.journal().id(), MAX_TEXT_BYTES))
-                .string(ProtocolExcerpt.cut(answer.journal().folder(), MAX_TEXT_BYTES))
-                .varint(SIGHTS.indexOf(answer.sight()))
-                .varint(answer.protocol().mayDiffer() ? 1 : 0)
-                .varint(answer.settings().values().size());
-        answer.settings()
+    private static byte[] write(Hello.Response response) {
+        FrameWriter frame = new FrameWriter(response.version())
+                .writeString(response.clusterName())
+                .writeString(response.protocolSummary().hash())
+                .writeVarint(response.shards())
+                .writeVarint(response.protocolSummary().lines().size());
+        response.protocolSummary().lines().forEach(frame::writeString);
+        frame.writeVarint(response.protocolSummary().isComplete() ? 1 : 0)
+                .writeString(ProtocolExcerpt.truncate(response.journalIdentity().id(), MAX_TEXT_BYTES))
+                .writeString(ProtocolExcerpt.truncate(response.journalIdentity().location(), MAX_TEXT_BYTES))
+                .writeVarint(MARKER_STATUSES.indexOf(response.markerStatus()))
+                .writeVarint(response.protocolSummary().supportsMixedReleases() ? 1 : 0)
+                .writeVarint(response.settings().values().size());
+        response.settings()
                 .values()
-                .forEach((key, value) -> frame.string(key).string(ProtocolExcerpt.cut(value, MAX_TEXT_BYTES)));
+                .forEach((key, value) ->
+                        frame.writeString(key).writeString(ProtocolExcerpt.truncate(value, MAX_TEXT_BYTES)));
         return frame.toBytes();
     }
 
-    private static Hello.Question readQuestion(byte[] bytes) {
-        FrameReader frame = new FrameReader(bytes, NEWEST);
-        return new Hello.Question(frame.version(), frame.remaining() == 0 ? "" : frame.string(MAX_TEXT_BYTES));
+    private static Hello.Request readRequest(byte[] bytes) {
+        FrameReader frame = new FrameReader(bytes, MAX_FRAME_VERSION);
+        return new Hello.Request(frame.version(), frame.remaining() == 0 ? "" : frame.readString(MAX_TEXT_BYTES));
     }
 
-    private static Hello.Answer readAnswer(byte[] bytes) {
-        FrameReader frame = new FrameReader(bytes, NEWEST);
-        String clusterName = frame.string(MAX_TEXT_BYTES);
-        String protocolHash = frame.string(MAX_TEXT_BYTES);
-        int shards = (int) frame.varintAtMost(MAX_SHARDS);
-        int count = frame.count(ProtocolExcerpt.MAX_LINES, 1);
+    private static Hello.Response readResponse(byte[] bytes) {
+        FrameReader frame = new FrameReader(bytes, MAX_FRAME_VERSION);
+        String clusterName = frame.readString(MAX_TEXT_BYTES);
+        String protocolHash = frame.readString(MAX_TEXT_BYTES);
+        int shards = (int) frame.readVarintAtMost(MAX_SHARDS);
+        int count = frame.readCount(ProtocolExcerpt.MAX_LINES, 1);
         List<String> lines = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            lines.add(frame.string(ProtocolExcerpt.MAX_LINE_BYTES));
+            lines.add(frame.readString(ProtocolExcerpt.MAX_LINE_BYTES));
         }
-        boolean isWhole = frame.varint() == 1;
-        Hello.Journal journal = new Hello.Journal(frame.string(MAX_TEXT_BYTES), frame.string(MAX_TEXT_BYTES));
-        Hello.Sight sight = readSight(frame);
-        boolean mayDiffer = frame.remaining() > 0 && frame.varint() == 1;
-        Hello.Protocol protocol = new Hello.Protocol(protocolHash, lines, isWhole, mayDiffer);
-        return new Hello.Answer(clusterName, protocol, shards, journal, frame.version(), sight, readSettings(frame));
+        boolean isComplete = frame.readVarint() == 1;
+        Hello.JournalIdentity journalIdentity =
+                new Hello.JournalIdentity(frame.readString(MAX_TEXT_BYTES), frame.readString(MAX_TEXT_BYTES));
+        Hello.MarkerStatus markerStatus = readMarkerStatus(frame);
+        boolean supportsMixedReleases = frame.remaining() > 0 && frame.readVarint() == 1;
+        Hello.ProtocolSummary protocolSummary =
+                new Hello.ProtocolSummary(protocolHash, lines, isComplete, supportsMixedReleases);
+        return new Hello.Response(
+                clusterName,
+                protocolSummary,
+                shards,
+                journalIdentity,
+                frame.version(),
+                markerStatus,
+                readSettings(frame));
     }
 
     /** Earlier releases do not tell them. */
-    private static CommonValues readSettings(FrameReader frame) {
+    private static DowningSettingValues readSettings(FrameReader frame) {
         SortedMap<String, String> values = new TreeMap<>();
-        int count = frame.remaining() == 0 ? 0 : frame.count(MAX_SETTINGS, 2);
+        int count = frame.remaining() == 0 ? 0 : frame.readCount(MAX_SETTINGS, 2);
         for (int i = 0; i < count; i++) {
-            values.put(frame.string(MAX_TEXT_BYTES), frame.string(MAX_TEXT_BYTES));
+            values.put(frame.readString(MAX_TEXT_BYTES), frame.readString(MAX_TEXT_BYTES));
         }
-        return new CommonValues(values);
+        return new DowningSettingValues(values);
     }
 
     /** The first releases do not look; a word that only later ones know must be asked for again. */
-    private static Hello.Sight readSight(FrameReader frame) {
+    private static Hello.MarkerStatus readMarkerStatus(FrameReader frame) {
         if (frame.remaining() == 0) {
-            return Hello.Sight.NONE;
+            return Hello.MarkerStatus.NONE;
         }
-        long number = frame.varint();
-        return number >= 0 && number < SIGHTS.size() ? SIGHTS.get((int) number) : Hello.Sight.UNCLEAR;
+        long number = frame.readVarint();
+        return number >= 0 && number < MARKER_STATUSES.size()
+                ? MARKER_STATUSES.get((int) number)
+                : Hello.MarkerStatus.UNCLEAR;
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.runtime.join;
 
 import com.typesafe.config.Config;
-import dev.muster.sharding.release.Contradictions;
+import dev.muster.sharding.release.ProtocolConflicts;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.cluster.ConfigValidation;
@@ -22,41 +22,41 @@ public final class JoinCheck extends JoinConfigCompatChecker {
     /** The lines of the protocol, packed. */
     public static final String LINES_KEY = "muster.protocol-lines";
 
-    private static final List<String> EQUAL = List.of("muster.cluster-name", "muster.shards");
-    private static final List<String> KEYS = with(JOURNAL_KEY, PROTOCOL_KEY, LINES_KEY);
+    private static final List<String> MUST_MATCH_KEYS = List.of("muster.cluster-name", "muster.shards");
+    private static final List<String> REQUIRED_KEYS = mustMatchKeysPlus(JOURNAL_KEY, PROTOCOL_KEY, LINES_KEY);
 
     /** Made by Pekko. */
     public JoinCheck() {}
 
     @Override
     public Seq<String> requiredKeys() {
-        return CollectionConverters.asScala(KEYS).toList();
+        return CollectionConverters.asScala(REQUIRED_KEYS).toList();
     }
 
     @Override
     public ConfigValidation check(Config toCheck, Config actual) {
-        boolean isOneRelease =
+        boolean isSameRelease =
                 toCheck.hasPath(PROTOCOL_KEY) && toCheck.getString(PROTOCOL_KEY).equals(actual.getString(PROTOCOL_KEY));
-        boolean isOneJournal = toCheck.hasPath(JOURNAL_KEY)
-                && Compatibility.isOneJournal(
-                        actual.getString(JOURNAL_KEY), toCheck.getString(JOURNAL_KEY), isOneRelease);
-        List<String> equal = isOneJournal ? EQUAL : with(JOURNAL_KEY);
+        boolean areJournalsCompatible = toCheck.hasPath(JOURNAL_KEY)
+                && JoinCompatibility.areJournalsCompatible(
+                        actual.getString(JOURNAL_KEY), toCheck.getString(JOURNAL_KEY), isSameRelease);
+        List<String> mustMatch = areJournalsCompatible ? MUST_MATCH_KEYS : mustMatchKeysPlus(JOURNAL_KEY);
         ConfigValidation settings = JoinConfigCompatChecker.fullMatch(
-                CollectionConverters.asScala(equal).toList(), toCheck, actual);
-        if (isOneRelease || settings instanceof Invalid) {
+                CollectionConverters.asScala(mustMatch).toList(), toCheck, actual);
+        if (isSameRelease || settings instanceof Invalid) {
             return settings;
         }
         List<String> contradictions = toCheck.hasPath(LINES_KEY)
-                ? Contradictions.between(
-                        PackedLines.unpack(actual.getString(LINES_KEY)),
-                        PackedLines.unpack(toCheck.getString(LINES_KEY)))
+                ? ProtocolConflicts.findBetween(
+                        CompressedLines.decompress(actual.getString(LINES_KEY)),
+                        CompressedLines.decompress(toCheck.getString(LINES_KEY)))
                 : List.of(PROTOCOL_KEY + " differs, and one of the nodes runs an earlier version of Muster");
         return contradictions.isEmpty()
                 ? settings
                 : new Invalid(CollectionConverters.asScala(contradictions).toList());
     }
 
-    private static List<String> with(String... more) {
-        return Stream.concat(EQUAL.stream(), Stream.of(more)).toList();
+    private static List<String> mustMatchKeysPlus(String... extraKeys) {
+        return Stream.concat(MUST_MATCH_KEYS.stream(), Stream.of(extraKeys)).toList();
     }
 }

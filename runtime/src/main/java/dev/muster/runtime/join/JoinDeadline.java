@@ -9,16 +9,16 @@ import org.slf4j.Logger;
 
 /** Until when a node tries to join: counted from its first attempt, of which there may be several. Not thread safe. */
 public final class JoinDeadline {
-    private static final Logger log = OneLineLogger.of(Node.class);
+    private static final Logger LOG = OneLineLogger.of(Node.class);
 
     private final Duration timeout;
-    private boolean hasBegun;
+    private boolean isStarted;
     private long deadlineNanos;
 
     /** A cluster that was just formed was given up, so that this run of the node is over; another one may have more luck. */
-    public static final class Dissolved extends RuntimeException {
-        Dissolved(String why) {
-            super(why);
+    public static final class ClusterDissolvedException extends RuntimeException {
+        ClusterDissolvedException(String reason) {
+            super(reason);
         }
     }
 
@@ -28,33 +28,35 @@ public final class JoinDeadline {
     }
 
     /**
-     * What the first attempt gives whose cluster is not {@link Dissolved}.
+     * What the first attempt gives whose cluster is not {@link ClusterDissolvedException}.
      *
      * @throws StartFailure if there is no time left for another
      */
-    public <T> T retrying(Supplier<T> attempt) {
+    public <T> T retryWhileDissolved(Supplier<T> attempt) {
         while (true) {
             try {
                 return attempt.get();
-            } catch (Dissolved dissolved) {
-                if (isOver()) {
-                    throw new StartFailure("this node " + dissolved.getMessage() + "; start it again", dissolved);
+            } catch (ClusterDissolvedException clusterDissolvedException) {
+                if (isExpired()) {
+                    throw new StartFailure(
+                            "this node " + clusterDissolvedException.getMessage() + "; start it again",
+                            clusterDissolvedException);
                 }
-                log.info("starts anew, as it {}", dissolved.getMessage());
+                LOG.info("Retrying the start, because this node {}", clusterDissolvedException.getMessage());
             }
         }
     }
 
     /** An attempt begins. */
-    void begin() {
-        if (!hasBegun) {
-            hasBegun = true;
+    void startIfNotStarted() {
+        if (!isStarted) {
+            isStarted = true;
             deadlineNanos = System.nanoTime() + timeout.toNanos();
         }
     }
 
     /** Whether the time is over; not before an attempt has begun. */
-    boolean isOver() {
-        return hasBegun && System.nanoTime() - deadlineNanos >= 0;
+    boolean isExpired() {
+        return isStarted && System.nanoTime() - deadlineNanos >= 0;
     }
 }

@@ -45,19 +45,19 @@ final class KeyDecryption {
     private KeyDecryption() {}
 
     /** Decrypts an EncryptedPrivateKeyInfo that uses PBES2 with PBKDF2 (RFC 8018, appendices A.2 and A.4). */
-    static byte[] pkcs8(byte[] encrypted, String password) throws PemException, GeneralSecurityException {
+    static byte[] decryptPkcs8(byte[] encrypted, String password) throws PemException, GeneralSecurityException {
         Der info = Der.parse(encrypted);
         if (!info.child(0).child(0).hex().equals(PBES2)) {
-            throw unsupported();
+            throw unsupportedEncryption();
         }
         Der derivation = info.child(0).child(1).child(0);
         Der encryption = info.child(0).child(1).child(1);
-        Scheme scheme = find(
+        Scheme scheme = findScheme(
                 candidate -> candidate.identifier().equals(encryption.child(0).hex()));
         if (!derivation.child(0).hex().equals(PBKDF2)) {
-            throw unsupported();
+            throw unsupportedEncryption();
         }
-        byte[] key = pbkdf2(derivation.child(1), password, scheme.keyBytes());
+        byte[] key = deriveKeyWithPbkdf2(derivation.child(1), password, scheme.keyBytes());
         return decrypt(scheme, key, encryption.child(1).content(), info.child(1).content(), password);
     }
 
@@ -66,9 +66,9 @@ final class KeyDecryption {
      *
      * @param dekInfo the DEK-Info header: the cipher, a comma, and the initialization vector in hex
      */
-    static byte[] traditional(byte[] encrypted, String dekInfo, String password)
+    static byte[] decryptTraditional(byte[] encrypted, String dekInfo, String password)
             throws PemException, GeneralSecurityException {
-        Scheme scheme = find(candidate -> dekInfo.startsWith(candidate.openSslName() + ","));
+        Scheme scheme = findScheme(candidate -> dekInfo.startsWith(candidate.openSslName() + ","));
         byte[] iv = HexFormat.of().parseHex(dekInfo.substring(dekInfo.indexOf(',') + 1));
         MessageDigest md5 = MessageDigest.getInstance("MD5");
         ByteArrayOutputStream key = new ByteArrayOutputStream();
@@ -83,7 +83,7 @@ final class KeyDecryption {
         return decrypt(scheme, key.toByteArray(), iv, encrypted, password);
     }
 
-    private static byte[] pbkdf2(Der parameters, String password, int keyBytes)
+    private static byte[] deriveKeyWithPbkdf2(Der parameters, String password, int keyBytes)
             throws PemException, GeneralSecurityException {
         String algorithm = DERIVATIONS.get(parameters.children().stream()
                 .filter(field -> field.tag() == Der.SEQUENCE)
@@ -91,7 +91,7 @@ final class KeyDecryption {
                 .findFirst()
                 .orElse(HMAC_SHA1));
         if (algorithm == null) {
-            throw unsupported();
+            throw unsupportedEncryption();
         }
         BigInteger iterations = parameters.child(1).integer();
         if (iterations.abs().compareTo(BigInteger.valueOf(MAX_ITERATIONS)) > 0) {
@@ -124,11 +124,11 @@ final class KeyDecryption {
         }
     }
 
-    private static Scheme find(Predicate<Scheme> isWanted) throws PemException {
-        return SCHEMES.stream().filter(isWanted).findFirst().orElseThrow(KeyDecryption::unsupported);
+    private static Scheme findScheme(Predicate<Scheme> filter) throws PemException {
+        return SCHEMES.stream().filter(filter).findFirst().orElseThrow(KeyDecryption::unsupportedEncryption);
     }
 
-    private static PemException unsupported() {
+    private static PemException unsupportedEncryption() {
         return new PemException("the encryption of its private key is not supported; convert the key with"
                 + " openssl pkcs8 -topk8 -v2 aes-256-cbc");
     }

@@ -34,61 +34,61 @@ import scala.Option;
 public final class PeerCertificates implements SSLEngineProvider {
     private static final Logger LOG = OneLineLogger.of(PeerCertificates.class);
     /** Peers try again and again: each reason is logged once. */
-    private static final int MOST_REASONS = 100;
+    private static final int MAX_LOGGED_REASONS = 100;
 
-    private final Set<String> told = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedReasons = ConcurrentHashMap.newKeySet();
     private final ActorSystem system;
-    private final Supplier<TlsStores> inUse;
-    private Engines engines;
+    private final Supplier<TlsStores> currentStores;
+    private EngineProvider provider;
 
     /** Made by Pekko. */
     public PeerCertificates(ActorSystem system) {
         Config files = system.settings().config().getConfig("pekko.remote.artery.ssl.config-ssl-engine");
         String certificate = system.settings().config().getString("muster.tls.certificate");
         this.system = system;
-        this.inUse = OwnCertificates.of(system)
-                .follow(new TlsSettings(
+        this.currentStores = NodeCertificates.of(system)
+                .startReloading(new TlsSettings(
                         Path.of(files.getString("key-store")),
                         Path.of(files.getString("trust-store")),
                         () -> files.getString("key-store-password"),
                         certificate.isEmpty() ? null : Path.of(certificate)));
-        this.engines = new Engines(system, inUse.get());
+        this.provider = new EngineProvider(system, currentStores.get());
     }
 
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
-        return engines().createServerSSLEngine(host, port);
+        return currentProvider().createServerSSLEngine(host, port);
     }
 
     @Override
     public SSLEngine createClientSSLEngine(String host, int port) {
-        return engines().createClientSSLEngine(host, port);
+        return currentProvider().createClientSSLEngine(host, port);
     }
 
     @Override
     public Option<Throwable> verifyClientSession(String host, SSLSession session) {
-        return engines().verifyClientSession(host, session);
+        return currentProvider().verifyClientSession(host, session);
     }
 
     @Override
     public Option<Throwable> verifyServerSession(String host, SSLSession session) {
-        return engines().verifyServerSession(host, session);
+        return currentProvider().verifyServerSession(host, session);
     }
 
-    private synchronized Engines engines() {
-        TlsStores stores = inUse.get();
-        if (!stores.equals(engines.stores)) {
-            engines = new Engines(system, stores);
-            told.clear();
+    private synchronized EngineProvider currentProvider() {
+        TlsStores stores = currentStores.get();
+        if (!stores.equals(provider.stores)) {
+            provider = new EngineProvider(system, stores);
+            loggedReasons.clear();
         }
-        return engines;
+        return provider;
     }
 
     /** Each pair of stores has a context of its own, so that no session is resumed that was admitted by the former. */
-    private final class Engines extends ConfigSSLEngineProvider {
+    private final class EngineProvider extends ConfigSSLEngineProvider {
         private final TlsStores stores;
 
-        Engines(ActorSystem system, TlsStores stores) {
+        EngineProvider(ActorSystem system, TlsStores stores) {
             super(system);
             this.stores = stores;
         }
@@ -101,15 +101,17 @@ public final class PeerCertificates implements SSLEngineProvider {
         @Override
         public TrustManager[] trustManagers() {
             return Arrays.stream(stores.trustManagers())
-                    .map(manager -> manager instanceof X509ExtendedTrustManager judge ? new Telling(judge) : manager)
+                    .map(manager -> manager instanceof X509ExtendedTrustManager delegate
+                            ? new LoggingTrustManager(delegate)
+                            : manager)
                     .toArray(TrustManager[]::new);
         }
     }
 
-    private void tell(X509Certificate[] chain, @Nullable String host, CertificateException refusal) {
-        String sentence = sentence(chain[0], host, Instant.now(), refusal);
-        if (told.size() < MOST_REASONS && told.add(sentence)) {
-            LOG.warn("{}", sentence);
+    private void logRejection(X509Certificate[] chain, @Nullable String host, CertificateException rejection) {
+        String message = describeRejection(chain[0], host, Instant.now(), rejection);
+        if (loggedReasons.size() < MAX_LOGGED_REASONS && loggedReasons.add(message)) {
+            LOG.warn("{}", message);
         }
     }
 
@@ -118,47 +120,47 @@ public final class PeerCertificates implements SSLEngineProvider {
      *
      * @param host where the peer is; unknown if it has connected to this node
      */
-    public static String sentence(
-            X509Certificate certificate, @Nullable String host, Instant now, CertificateException refusal) {
-        String whose = "Refuses " + (host == null ? "a node that connects" : "the node at " + host)
-                + ": its certificate [" + certificate.getSubjectX500Principal() + "], number "
+    public static String describeRejection(
+            X509Certificate certificate, @Nullable String host, Instant now, CertificateException rejection) {
+        String prefix = "Rejected " + (host == null ? "an incoming connection" : "the node at " + host)
+                + ": its certificate [" + certificate.getSubjectX500Principal() + "], serial number "
                 + certificate.getSerialNumber().toString(16) + ", ";
-        Instant end = certificate.getNotAfter().toInstant();
-        Instant begin = certificate.getNotBefore().toInstant();
-        if (now.isAfter(end)) {
-            return whose + "expired at " + end + "; give that node a new one";
+        Instant notAfter = certificate.getNotAfter().toInstant();
+        Instant notBefore = certificate.getNotBefore().toInstant();
+        if (now.isAfter(notAfter)) {
+            return prefix + "expired at " + notAfter + "; give that node a new one";
         }
-        if (now.isBefore(begin)) {
-            return whose + "is valid only from " + begin + " on; compare the clocks of both machines";
+        if (now.isBefore(notBefore)) {
+            return prefix + "is not valid until " + notBefore + "; compare the clocks of both machines";
         }
-        Optional<String> usage = CertificateUsage.problem(certificate);
+        Optional<String> usage = CertificateUsage.findUsageProblem(certificate);
         if (usage.isPresent()) {
-            return whose + usage.get() + " (" + refusal.getMessage() + ")";
+            return prefix + usage.get() + " (" + rejection.getMessage() + ")";
         }
-        if (refusal.getCause() instanceof CertPathValidatorException invalid
+        if (rejection.getCause() instanceof CertPathValidatorException invalid
                 && invalid.getReason() != PKIXReason.NO_TRUST_ANCHOR) {
-            return whose + "has a chain that is not valid (" + refusal.getMessage() + "); give that node a new one";
+            return prefix + "has a chain that is not valid (" + rejection.getMessage() + "); give that node a new one";
         }
-        return whose + "is not signed by an authority in this node's trust store, or that one has expired ("
-                + refusal.getMessage() + ")";
+        return prefix + "is not signed by an authority in this node's trust store, or that authority has expired ("
+                + rejection.getMessage() + ")";
     }
 
     /** Leaves the decision to another. */
-    private final class Telling extends X509ExtendedTrustManager {
-        private final X509ExtendedTrustManager judge;
+    private final class LoggingTrustManager extends X509ExtendedTrustManager {
+        private final X509ExtendedTrustManager delegate;
 
-        Telling(X509ExtendedTrustManager judge) {
-            this.judge = judge;
+        LoggingTrustManager(X509ExtendedTrustManager delegate) {
+            this.delegate = delegate;
         }
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
                 throws CertificateException {
             try {
-                judge.checkClientTrusted(chain, type, engine);
-            } catch (CertificateException refusal) {
-                tell(chain, null, refusal);
-                throw refusal;
+                delegate.checkClientTrusted(chain, type, engine);
+            } catch (CertificateException rejection) {
+                logRejection(chain, null, rejection);
+                throw rejection;
             }
         }
 
@@ -166,10 +168,10 @@ public final class PeerCertificates implements SSLEngineProvider {
         public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
                 throws CertificateException {
             try {
-                judge.checkServerTrusted(chain, type, engine);
-            } catch (CertificateException refusal) {
-                tell(chain, engine.getPeerHost() + ":" + engine.getPeerPort(), refusal);
-                throw refusal;
+                delegate.checkServerTrusted(chain, type, engine);
+            } catch (CertificateException rejection) {
+                logRejection(chain, engine.getPeerHost() + ":" + engine.getPeerPort(), rejection);
+                throw rejection;
             }
         }
 
@@ -178,28 +180,28 @@ public final class PeerCertificates implements SSLEngineProvider {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
                 throws CertificateException {
-            judge.checkClientTrusted(chain, type, socket);
+            delegate.checkClientTrusted(chain, type, socket);
         }
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
                 throws CertificateException {
-            judge.checkServerTrusted(chain, type, socket);
+            delegate.checkServerTrusted(chain, type, socket);
         }
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-            judge.checkClientTrusted(chain, type);
+            delegate.checkClientTrusted(chain, type);
         }
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-            judge.checkServerTrusted(chain, type);
+            delegate.checkServerTrusted(chain, type);
         }
 
         @Override
         public X509Certificate[] getAcceptedIssuers() {
-            return judge.getAcceptedIssuers();
+            return delegate.getAcceptedIssuers();
         }
     }
 }

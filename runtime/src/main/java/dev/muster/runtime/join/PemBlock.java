@@ -29,11 +29,11 @@ final class PemBlock {
     }
 
     static boolean isPem(byte[] file) {
-        return ascii(file).contains(BEGIN);
+        return toAsciiText(file).contains(BEGIN);
     }
 
     static List<PemBlock> parseAll(byte[] file) throws PemException {
-        String text = ascii(file);
+        String text = toAsciiText(file);
         List<PemBlock> blocks = new ArrayList<>();
         Matcher boundary = BOUNDARY.matcher(text);
         while (boundary.find()) {
@@ -78,7 +78,7 @@ final class PemBlock {
     }
 
     /** Dropping NUL bytes also reads UTF-16, which redirection in Windows PowerShell writes. */
-    private static String ascii(byte[] file) {
+    private static String toAsciiText(byte[] file) {
         return new String(file, StandardCharsets.ISO_8859_1).replace("\0", "");
     }
 }

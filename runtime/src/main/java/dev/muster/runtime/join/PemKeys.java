@@ -24,13 +24,13 @@ final class PemKeys {
     private static final int OBJECT_IDENTIFIER = 0x06;
     private static final int EC_PARAMETERS = 0xA0;
 
-    static final String SUPPORTED =
+    static final String SUPPORTED_KEYS_HINT =
             "use an RSA, Ed25519 or Ed448 key, or an EC key on the named curve P-256, P-384 or P-521";
 
     private PemKeys() {}
 
     /** Returns the only private key among the blocks; the password is used only if the key is encrypted. */
-    static PrivateKey read(List<PemBlock> blocks, String password) throws PemException {
+    static PrivateKey readPrivateKey(List<PemBlock> blocks, String password) throws PemException {
         List<PemBlock> keys = blocks.stream()
                 .filter(block -> block.label().endsWith("PRIVATE KEY"))
                 .toList();
@@ -45,24 +45,24 @@ final class PemKeys {
             byte[] pkcs8 = toPkcs8(keys.get(0), password);
             String algorithm = ALGORITHMS.get(Der.parse(pkcs8).child(1).child(0).hex());
             if (algorithm == null) {
-                throw new PemException("TLS 1.3 cannot sign with this type of key; " + SUPPORTED);
+                throw new PemException("TLS 1.3 cannot sign with this type of key; " + SUPPORTED_KEYS_HINT);
             }
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new PemException("its private key is damaged or not supported; " + SUPPORTED, e);
+            throw new PemException("its private key is damaged or not supported; " + SUPPORTED_KEYS_HINT, e);
         }
     }
 
     private static byte[] toPkcs8(PemBlock block, String password) throws PemException, GeneralSecurityException {
         Optional<String> encryption = block.header("DEK-Info");
         byte[] key = encryption.isPresent()
-                ? KeyDecryption.traditional(block.bytes(), encryption.get(), password)
+                ? KeyDecryption.decryptTraditional(block.bytes(), encryption.get(), password)
                 : block.bytes();
         return switch (block.label()) {
             case "PRIVATE KEY" -> key;
-            case "ENCRYPTED PRIVATE KEY" -> KeyDecryption.pkcs8(key, password);
-            case "RSA PRIVATE KEY" -> wrap(key, RSA, Der.encode(NULL)); // PKCS#1, RFC 8017, appendix A.1.2
-            case "EC PRIVATE KEY" -> wrap(key, EC, curveOf(key)); // SEC1, RFC 5915, section 3
+            case "ENCRYPTED PRIVATE KEY" -> KeyDecryption.decryptPkcs8(key, password);
+            case "RSA PRIVATE KEY" -> wrapInPkcs8(key, RSA, Der.encode(NULL)); // PKCS#1, RFC 8017, appendix A.1.2
+            case "EC PRIVATE KEY" -> wrapInPkcs8(key, EC, curveOf(key)); // SEC1, RFC 5915, section 3
             default ->
                 throw new PemException(
                         "the format " + block.label() + " is not supported; create a key with openssl genpkey");
@@ -77,7 +77,7 @@ final class PemKeys {
                 .content();
     }
 
-    private static byte[] wrap(byte[] key, String algorithm, byte[] parameters) {
+    private static byte[] wrapInPkcs8(byte[] key, String algorithm, byte[] parameters) {
         byte[] version = Der.encode(Der.INTEGER, new byte[] {0});
         byte[] identifier = Der.encode(OBJECT_IDENTIFIER, HexFormat.of().parseHex(algorithm));
         return Der.encode(

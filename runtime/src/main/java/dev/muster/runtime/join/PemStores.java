@@ -31,28 +31,28 @@ final class PemStores {
      * @param certificateFile null if the certificates are in the file of the key
      * @throws StartFailure if a file cannot be used, or no certificate belongs to the key
      */
-    static KeyStore keyStore(StoreFile keyFile, @Nullable StoreFile certificateFile, String password)
+    static KeyStore buildKeyStore(TlsStoreFile keyFile, @Nullable TlsStoreFile certificateFile, String password)
             throws GeneralSecurityException {
         PrivateKey key;
         try {
-            key = PemKeys.read(PemBlock.parseAll(keyFile.bytes()), password);
+            key = PemKeys.readPrivateKey(PemBlock.parseAll(keyFile.bytes()), password);
             if (key instanceof ECKey) {
-                sign(key);
+                signTestByte(key);
             }
         } catch (PemException e) {
-            throw unusable(keyFile, e);
+            throw unusableFileFailure(keyFile, e);
         }
-        StoreFile source = certificateFile == null ? keyFile : certificateFile;
+        TlsStoreFile source = certificateFile == null ? keyFile : certificateFile;
         List<X509Certificate> certificates =
-                certificatesIn(source, "set muster.tls.certificate to the node's certificate, such as tls.crt");
-        X509Certificate own = certificates.stream()
-                .filter(certificate -> belongsTo(key, certificate))
+                readCertificates(source, "set muster.tls.certificate to the node's certificate, such as tls.crt");
+        X509Certificate leaf = certificates.stream()
+                .filter(certificate -> matchesCertificate(key, certificate))
                 .max(Comparator.comparing(
                         certificate -> certificate.getNotAfter().toInstant()))
                 .orElseThrow(() -> new StartFailure("no certificate in " + source.path()
                         + " belongs to the private key in " + keyFile.path() + "; replace both files together"));
         KeyStore store = emptyStore();
-        store.setKeyEntry("node", key, ENTRY_PASSWORD.toCharArray(), chainOf(own, certificates));
+        store.setKeyEntry("node", key, ENTRY_PASSWORD.toCharArray(), buildChain(leaf, certificates));
         return store;
     }
 
@@ -61,16 +61,16 @@ final class PemStores {
      *
      * @throws StartFailure if the file cannot be used
      */
-    static KeyStore trustStore(StoreFile file) throws GeneralSecurityException {
+    static KeyStore buildTrustStore(TlsStoreFile file) throws GeneralSecurityException {
         KeyStore store = emptyStore();
         for (X509Certificate authority :
-                certificatesIn(file, "set " + file.setting() + " to the certificate authorities, such as ca.crt")) {
+                readCertificates(file, "set " + file.setting() + " to the certificate authorities, such as ca.crt")) {
             store.setCertificateEntry("authority-" + store.size(), authority);
         }
         return store;
     }
 
-    private static List<X509Certificate> certificatesIn(StoreFile file, String remedyIfNone) {
+    private static List<X509Certificate> readCertificates(TlsStoreFile file, String remedyIfNone) {
         try {
             List<X509Certificate> certificates = new ArrayList<>();
             for (PemBlock block : PemBlock.parseAll(file.bytes())) {
@@ -86,7 +86,7 @@ final class PemStores {
             }
             return certificates;
         } catch (PemException e) {
-            throw unusable(file, e);
+            throw unusableFileFailure(file, e);
         }
     }
 
@@ -100,10 +100,10 @@ final class PemStores {
         }
     }
 
-    /** Follows the issuers from {@code own}. Certificates that are not part of that chain are left out. */
-    private static X509Certificate[] chainOf(X509Certificate own, List<X509Certificate> certificates) {
+    /** Follows the issuers from {@code leaf}. Certificates that are not part of that chain are left out. */
+    private static X509Certificate[] buildChain(X509Certificate leaf, List<X509Certificate> certificates) {
         List<X509Certificate> chain = new ArrayList<>();
-        Optional<X509Certificate> next = Optional.of(own);
+        Optional<X509Certificate> next = Optional.of(leaf);
         while (next.isPresent()) {
             X509Certificate last = next.get();
             chain.add(last);
@@ -128,7 +128,7 @@ final class PemStores {
         }
     }
 
-    private static boolean belongsTo(PrivateKey key, X509Certificate certificate) {
+    private static boolean matchesCertificate(PrivateKey key, X509Certificate certificate) {
         if (key instanceof RSAKey rsa) {
             return certificate.getPublicKey() instanceof RSAKey other
                     && rsa.getModulus().equals(other.getModulus());
@@ -137,21 +137,21 @@ final class PemStores {
             Signature verifier = signatureFor(key);
             verifier.initVerify(certificate.getPublicKey());
             verifier.update((byte) 1);
-            return verifier.verify(sign(key));
+            return verifier.verify(signTestByte(key));
         } catch (GeneralSecurityException | PemException otherType) {
             return false;
         }
     }
 
     /** Signs one byte with an EC or EdDSA key. This fails for curves that the JDK parses but does not implement. */
-    private static byte[] sign(PrivateKey key) throws PemException {
+    private static byte[] signTestByte(PrivateKey key) throws PemException {
         try {
             Signature signer = signatureFor(key);
             signer.initSign(key);
             signer.update((byte) 1);
             return signer.sign();
         } catch (GeneralSecurityException e) {
-            throw new PemException("Java cannot sign with its private key; " + PemKeys.SUPPORTED, e);
+            throw new PemException("Java cannot sign with its private key; " + PemKeys.SUPPORTED_KEYS_HINT, e);
         }
     }
 
@@ -164,12 +164,12 @@ final class PemStores {
         try {
             store.load(null, null);
         } catch (IOException e) {
-            throw new AssertionError("an empty store reads nothing", e);
+            throw new AssertionError("loading an empty key store performs no I/O", e);
         }
         return store;
     }
 
-    private static StartFailure unusable(StoreFile file, PemException reason) {
+    private static StartFailure unusableFileFailure(TlsStoreFile file, PemException reason) {
         return new StartFailure(
                 "cannot use the PEM file " + file.path() + " (" + file.setting() + "): " + reason.getMessage(), reason);
     }

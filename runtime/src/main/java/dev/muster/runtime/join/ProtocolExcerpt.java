@@ -21,38 +21,38 @@ public final class ProtocolExcerpt {
     private ProtocolExcerpt() {}
 
     /** The excerpt of the table with this hash and these lines. */
-    public static Hello.Protocol of(String hash, List<String> table) {
+    public static Hello.ProtocolSummary of(String hash, List<String> table) {
         List<String> lines = new ArrayList<>();
         int bytes = 0;
         for (String line : new TreeSet<>(table)) {
-            String cut = cut(line, MAX_LINE_BYTES);
-            bytes += bytesOf(cut) + 2;
+            String truncated = truncate(line, MAX_LINE_BYTES);
+            bytes += utf8Length(truncated) + 2;
             if (bytes > MAX_BYTES || lines.size() == MAX_LINES) {
-                return new Hello.Protocol(hash, lines, false, true);
+                return new Hello.ProtocolSummary(hash, lines, false, true);
             }
-            lines.add(cut);
+            lines.add(truncated);
         }
-        return new Hello.Protocol(hash, lines, true, true);
+        return new Hello.ProtocolSummary(hash, lines, true, true);
     }
 
-    /** The text if it has at most {@code most} bytes in UTF-8; else its beginning and a checksum of all of it. */
-    static String cut(String text, int most) {
-        if (bytesOf(text) <= most) {
+    /** The text if it has at most {@code maxBytes} bytes in UTF-8; else its beginning and a checksum of all of it. */
+    static String truncate(String text, int maxBytes) {
+        if (utf8Length(text) <= maxBytes) {
             return text;
         }
         CRC32 checksum = new CRC32();
         checksum.update(text.getBytes(StandardCharsets.UTF_8));
-        String end = "... #%08x".formatted(checksum.getValue());
-        int length = Math.min(text.length(), most);
-        while (bytesOf(text.substring(0, length)) + end.length() > most) {
+        String suffix = "... #%08x".formatted(checksum.getValue());
+        int length = Math.min(text.length(), maxBytes);
+        while (utf8Length(text.substring(0, length)) + suffix.length() > maxBytes) {
             length--;
         }
         // Half a surrogate pair cannot be encoded.
-        int whole = Character.isHighSurrogate(text.charAt(length - 1)) ? length - 1 : length;
-        return text.substring(0, whole) + end;
+        int safeLength = Character.isHighSurrogate(text.charAt(length - 1)) ? length - 1 : length;
+        return text.substring(0, safeLength) + suffix;
     }
 
-    private static int bytesOf(String text) {
+    private static int utf8Length(String text) {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 }

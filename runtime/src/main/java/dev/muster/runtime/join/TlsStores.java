@@ -27,27 +27,29 @@ import org.jspecify.annotations.Nullable;
  * the node why, so the node looks by itself. Immutable.
  */
 public final class TlsStores {
-    private final Contents contents;
+    private final FileSnapshot fileSnapshot;
     private final KeyManagerFactory keys;
     private final TrustManagerFactory authorities;
     /** The node's own certificate first. */
     private final List<X509Certificate> chain;
 
     /** A snapshot of all files; {@code certificate} is null if the key store has the certificates. */
-    record Contents(
-            StoreFile keys, StoreFile authorities, @Nullable StoreFile certificate) {
+    record FileSnapshot(
+            TlsStoreFile keys,
+            TlsStoreFile authorities,
+            @Nullable TlsStoreFile certificate) {
         /** Reads the files twice, so that a symbolic link that is swapped in between cannot pair an old key with a new certificate. */
-        static Contents of(TlsSettings tls) {
-            Contents first = read(tls);
-            return first.equals(read(tls)) ? first : read(tls);
+        static FileSnapshot readConsistently(TlsSettings tls) {
+            FileSnapshot first = readOnce(tls);
+            return first.equals(readOnce(tls)) ? first : readOnce(tls);
         }
 
-        private static Contents read(TlsSettings tls) {
+        private static FileSnapshot readOnce(TlsSettings tls) {
             Path certificate = tls.certificate();
-            return new Contents(
-                    StoreFile.read("muster.tls.key-store", tls.keyStore()),
-                    StoreFile.read("muster.tls.trust-store", tls.trustStore()),
-                    certificate == null ? null : StoreFile.read("muster.tls.certificate", certificate));
+            return new FileSnapshot(
+                    TlsStoreFile.read("muster.tls.key-store", tls.keyStore()),
+                    TlsStoreFile.read("muster.tls.trust-store", tls.trustStore()),
+                    certificate == null ? null : TlsStoreFile.read("muster.tls.certificate", certificate));
         }
     }
 
@@ -56,35 +58,35 @@ public final class TlsStores {
      *
      * @throws StartFailure if one cannot be read, or there is no key
      */
-    TlsStores(Contents contents, String password) {
-        this.contents = contents;
-        boolean isPem = contents.keys().isPem();
-        if (!isPem && contents.certificate() != null) {
+    TlsStores(FileSnapshot fileSnapshot, String password) {
+        this.fileSnapshot = fileSnapshot;
+        boolean isPem = fileSnapshot.keys().isPem();
+        if (!isPem && fileSnapshot.certificate() != null) {
             throw new StartFailure(
                     "muster.tls.certificate needs a PEM key, but "
-                            + contents.keys().path()
+                            + fileSnapshot.keys().path()
                             + " has no PEM block; correct muster.tls.key-store, or leave muster.tls.certificate empty for PKCS#12 and JKS");
         }
         try {
             KeyStore store = isPem
-                    ? PemStores.keyStore(contents.keys(), contents.certificate(), password)
-                    : contents.keys().open(password);
-            this.chain = keepNewest(store, contents.keys().path());
+                    ? PemStores.buildKeyStore(fileSnapshot.keys(), fileSnapshot.certificate(), password)
+                    : fileSnapshot.keys().loadKeyStore(password);
+            this.chain = removeSupersededKeys(store, fileSnapshot.keys().path());
             this.keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(store, (isPem ? PemStores.ENTRY_PASSWORD : password).toCharArray());
-            StoreFile trusted = contents.authorities();
+            TlsStoreFile trusted = fileSnapshot.authorities();
             this.authorities = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            authorities.init(trusted.isPem() ? PemStores.trustStore(trusted) : trusted.open(password));
+            authorities.init(trusted.isPem() ? PemStores.buildTrustStore(trusted) : trusted.loadKeyStore(password));
         } catch (UnrecoverableKeyException e) {
             throw new StartFailure(
                     "cannot read the private key in the TLS store "
-                            + contents.keys().path()
+                            + fileSnapshot.keys().path()
                             + "; it must have the same password as the store, muster.tls.password",
                     e);
         } catch (GeneralSecurityException e) {
             throw new StartFailure(
-                    "cannot use the TLS stores " + contents.keys().path() + " and "
-                            + contents.authorities().path() + ": " + e.getMessage(),
+                    "cannot use the TLS stores " + fileSnapshot.keys().path() + " and "
+                            + fileSnapshot.authorities().path() + ": " + e.getMessage(),
                     e);
         }
     }
@@ -95,32 +97,33 @@ public final class TlsStores {
      * @throws StartFailure if a file cannot be read, or other nodes would refuse the certificate
      */
     public static void check(TlsSettings tls) {
-        new TlsStores(Contents.of(tls), tls.password().get()).requireUsable(Instant.now());
+        new TlsStores(FileSnapshot.readConsistently(tls), tls.password().get()).requireUsable(Instant.now());
     }
 
     /**
      * The chain of the certificate that lasts longest. Those that it has succeeded are taken out, as Java shows any of them, also an expired
      * one. Keys from other authorities stay: a peer gets the one that it asks for.
      */
-    private static List<X509Certificate> keepNewest(KeyStore store, Path path) throws GeneralSecurityException {
-        List<Key> found = new ArrayList<>();
+    private static List<X509Certificate> removeSupersededKeys(KeyStore store, Path path)
+            throws GeneralSecurityException {
+        List<KeyEntry> found = new ArrayList<>();
         for (String alias : Collections.list(store.aliases())) {
             if (store.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)
                     && store.getCertificate(alias) instanceof X509Certificate certificate) {
-                found.add(new Key(alias, certificate));
+                found.add(new KeyEntry(alias, certificate));
             }
         }
-        Key newest = found.stream()
-                .max(Comparator.comparing(key -> endOf(key.certificate())))
-                .orElseThrow(() -> new StartFailure("the TLS store " + path + " has certificates, but no private key,"
-                        + " so that no other node would admit this one; put the node's key into it, or correct"
-                        + " muster.tls.key-store"));
-        for (Key key : found) {
-            if (!key.equals(newest)
-                    && key.certificate()
+        KeyEntry newest = found.stream()
+                .max(Comparator.comparing(keyEntry -> notAfter(keyEntry.certificate())))
+                .orElseThrow(() -> new StartFailure("the TLS store " + path
+                        + " has certificates, but no private key, so other nodes would reject this node; add "
+                        + "the node's key to it, or correct muster.tls.key-store"));
+        for (KeyEntry keyEntry : found) {
+            if (!keyEntry.equals(newest)
+                    && keyEntry.certificate()
                             .getIssuerX500Principal()
                             .equals(newest.certificate().getIssuerX500Principal())) {
-                store.deleteEntry(key.alias());
+                store.deleteEntry(keyEntry.alias());
             }
         }
         return Arrays.stream(store.getCertificateChain(newest.alias()))
@@ -128,7 +131,7 @@ public final class TlsStores {
                 .toList();
     }
 
-    private record Key(String alias, X509Certificate certificate) {}
+    private record KeyEntry(String alias, X509Certificate certificate) {}
 
     /**
      * Checks that two nodes with these files could connect to each other.
@@ -136,14 +139,14 @@ public final class TlsStores {
      * @throws StartFailure if they could not
      */
     void requireUsable(Instant now) {
-        requireValid(now);
+        requireWithinValidityPeriod(now);
         // The handshake skips this check for a certificate that is itself in the trust store.
-        CertificateUsage.missingPurpose(certificate()).ifPresent(problem -> {
-            throw refusal(": the certificate in " + certificateFile() + " " + problem);
+        CertificateUsage.findMissingPurpose(certificate()).ifPresent(problem -> {
+            throw rejectionFailure(": the certificate in " + certificateFile() + " " + problem);
         });
-        misfit(this).ifPresent(reason -> {
-            throw refusal(
-                    CertificateUsage.problem(certificate())
+        findHandshakeFailure(this).ifPresent(reason -> {
+            throw rejectionFailure(
+                    CertificateUsage.findUsageProblem(certificate())
                             .map(problem -> ": the certificate in " + certificateFile() + " " + problem)
                             .orElse(
                                     " (" + reason + "); its authority must be in the trust store, and "
@@ -152,29 +155,30 @@ public final class TlsStores {
         });
     }
 
-    private StartFailure refusal(String explanation) {
+    private StartFailure rejectionFailure(String explanation) {
         return new StartFailure(
-                "a node with the trust store " + contents.authorities().path() + " would refuse the key in "
-                        + contents.keys().path() + explanation);
+                "a node with the trust store " + fileSnapshot.authorities().path() + " would refuse the key in "
+                        + fileSnapshot.keys().path() + explanation);
     }
 
-    private void requireValid(Instant now) {
-        Instant end = endOf(certificate());
-        if (now.isAfter(end)) {
-            throw new StartFailure("the certificate in the TLS store " + certificateFile() + " expired at " + end
-                    + ", so that no other node would admit this one; put a new one into it");
+    private void requireWithinValidityPeriod(Instant now) {
+        Instant notAfter = notAfter(certificate());
+        if (now.isAfter(notAfter)) {
+            throw new StartFailure("the certificate in the TLS store " + certificateFile() + " expired at " + notAfter
+                    + ", so other nodes would reject this node; replace it");
         }
-        Instant begin = certificate().getNotBefore().toInstant();
-        if (now.isBefore(begin)) {
-            throw new StartFailure("the certificate in the TLS store " + certificateFile() + " is valid only from "
-                    + begin + " on, and it is " + now + " here; correct the clock, or put another one into it");
+        Instant notBefore = certificate().getNotBefore().toInstant();
+        if (now.isBefore(notBefore)) {
+            throw new StartFailure("the certificate in the TLS store " + certificateFile() + " is not valid until "
+                    + notBefore + ", and the time on this machine is " + now
+                    + "; correct the clock, or replace the certificate");
         }
     }
 
     /** Why a node with these stores and one with {@code other} could not connect; empty if they could. */
-    Optional<String> misfit(TlsStores other) {
+    Optional<String> findHandshakeFailure(TlsStores other) {
         try {
-            TrialHandshake.between(this, other);
+            TrialHandshake.run(this, other);
             return Optional.empty();
         } catch (SSLException | GeneralSecurityException e) {
             return Optional.of(String.valueOf(e.getMessage()));
@@ -185,21 +189,22 @@ public final class TlsStores {
     Instant expiry() {
         return chain.stream()
                 .skip(1)
-                .filter(link -> !link.getSubjectX500Principal().equals(link.getIssuerX500Principal()))
-                .map(TlsStores::endOf)
-                .reduce(endOf(certificate()), (one, other) -> one.isBefore(other) ? one : other);
+                .filter(certificate ->
+                        !certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()))
+                .map(TlsStores::notAfter)
+                .reduce(notAfter(certificate()), (first, second) -> first.isBefore(second) ? first : second);
     }
 
     X509Certificate certificate() {
         return chain.get(0);
     }
 
-    Contents contents() {
-        return contents;
+    FileSnapshot fileSnapshot() {
+        return fileSnapshot;
     }
 
     Path certificateFile() {
-        return Objects.requireNonNullElse(contents.certificate(), contents.keys())
+        return Objects.requireNonNullElse(fileSnapshot.certificate(), fileSnapshot.keys())
                 .path();
     }
 
@@ -211,7 +216,7 @@ public final class TlsStores {
         return authorities.getTrustManagers();
     }
 
-    private static Instant endOf(X509Certificate certificate) {
+    private static Instant notAfter(X509Certificate certificate) {
         return certificate.getNotAfter().toInstant();
     }
 }

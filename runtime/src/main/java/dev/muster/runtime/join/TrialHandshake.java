@@ -13,34 +13,34 @@ import javax.net.ssl.SSLException;
  */
 final class TrialHandshake {
     /** Each side writes or reads one record in a turn, and a handshake has about ten. */
-    private static final int MOST_TURNS = 100;
+    private static final int MAX_ROUNDS = 100;
 
     private static final int BUFFER_BYTES = 256 << 10;
 
     private TrialHandshake() {}
 
     /** Returns if each side admits the other. */
-    static void between(TlsStores clientStores, TlsStores serverStores) throws SSLException, GeneralSecurityException {
-        SSLEngine client = engine(clientStores);
+    static void run(TlsStores clientStores, TlsStores serverStores) throws SSLException, GeneralSecurityException {
+        SSLEngine client = createEngine(clientStores);
         client.setUseClientMode(true);
-        SSLEngine server = engine(serverStores);
+        SSLEngine server = createEngine(serverStores);
         server.setUseClientMode(false);
         server.setNeedClientAuth(true);
         client.beginHandshake();
         server.beginHandshake();
         ByteBuffer toServer = ByteBuffer.allocate(BUFFER_BYTES);
         ByteBuffer toClient = ByteBuffer.allocate(BUFFER_BYTES);
-        for (int turn = 0; turn < MOST_TURNS; turn++) {
-            step(client, toClient, toServer);
-            step(server, toServer, toClient);
+        for (int round = 0; round < MAX_ROUNDS; round++) {
+            advance(client, toClient, toServer);
+            advance(server, toServer, toClient);
             if (isDone(client) && isDone(server)) {
                 return;
             }
         }
-        throw new SSLException("the handshake does not end");
+        throw new SSLException("the handshake did not complete");
     }
 
-    private static SSLEngine engine(TlsStores stores) throws GeneralSecurityException {
+    private static SSLEngine createEngine(TlsStores stores) throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(stores.keyManagers(), stores.trustManagers(), null);
         SSLEngine engine = context.createSSLEngine();
@@ -48,7 +48,7 @@ final class TrialHandshake {
         return engine;
     }
 
-    private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
+    private static void advance(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
         engine.wrap(ByteBuffer.allocate(0), out);
         engine.unwrap(in.flip(), ByteBuffer.allocate(engine.getSession().getApplicationBufferSize()));
         in.compact();

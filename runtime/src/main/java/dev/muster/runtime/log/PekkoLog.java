@@ -1,14 +1,14 @@
 package dev.muster.runtime.log;
 
-import dev.muster.membership.log.OneLine;
+import dev.muster.membership.log.LogSanitizer;
 import org.apache.pekko.event.Logging;
 import org.apache.pekko.event.slf4j.Slf4jLogger;
 import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * Takes Pekko's lines to SLF4J, as the setting {@code pekko.loggers} of every node says: {@link OrdinaryLines ordinary ones} at DEBUG, and
- * all of them as {@link OneLine} has them.
+ * Takes Pekko's lines to SLF4J, as the setting {@code pekko.loggers} of every node says: {@link RoutineLogFilter ordinary ones} at DEBUG, and
+ * all of them as {@link LogSanitizer} has them.
  */
 public final class PekkoLog extends Slf4jLogger {
     /** For Pekko, which makes it. */
@@ -19,21 +19,21 @@ public final class PekkoLog extends Slf4jLogger {
         if (message instanceof Logging.InitializeLogger) {
             sender().tell(Logging.loggerInitialized(), self());
         } else {
-            super.aroundReceive(receive, message instanceof Logging.LogEvent event ? toldAs(event) : message);
+            super.aroundReceive(receive, message instanceof Logging.LogEvent event ? rewriteEvent(event) : message);
         }
     }
 
-    private static Logging.LogEvent toldAs(Logging.LogEvent event) {
+    private static Logging.LogEvent rewriteEvent(Logging.LogEvent event) {
         String text = String.valueOf(event.message());
-        String line = OneLine.of(text);
+        String line = LogSanitizer.sanitize(text);
         String source = event.logClass().getName();
-        boolean isOrdinary = (event instanceof Logging.Info && OrdinaryLines.holdInfo(source, line))
-                || (event instanceof Logging.Warning && OrdinaryLines.holdWarning(source, line));
-        if (isOrdinary) {
+        boolean isRoutine = (event instanceof Logging.Info && RoutineLogFilter.isRoutineInfo(source, line))
+                || (event instanceof Logging.Warning && RoutineLogFilter.isRoutineWarning(source, line));
+        if (isRoutine) {
             return new Logging.Debug2(event.logSource(), event.logClass(), line, event.mdc());
         }
         if (event instanceof Logging.Error error) {
-            Throwable cause = OneLine.of(error.cause());
+            Throwable cause = LogSanitizer.sanitize(error.cause());
             return line.equals(text) && cause == error.cause()
                     ? event
                     : new Logging.Error2(cause, event.logSource(), event.logClass(), line, event.mdc());

@@ -12,7 +12,7 @@ import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.health.Metric;
-import dev.muster.runtime.join.OwnCertificates;
+import dev.muster.runtime.join.NodeCertificates;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
@@ -46,45 +46,45 @@ public final class NodeMetrics {
     }
 
     private List<Metric> collect() {
-        itself();
-        members();
-        detection(node.membership());
+        addNodeMetrics();
+        addMemberMetrics();
+        addFailureDetectorMetrics(node.membership());
         add(
                 "muster_local_shards",
                 "Shards this node hosts.",
                 "type",
                 node.recorder().localShards());
-        entities(node.sharding().counters());
-        blocking(EntityThreads.of(node.system()));
+        addEntityMetrics(node.sharding().counters());
+        addBlockingMetrics(EntityThreads.of(node.system()));
         add(
                 "muster_entity_unanswered_messages",
-                "Stored messages of the entities on this node that are not answered yet.",
+                "Outbox messages of the entities on this node that have not been answered yet.",
                 node.sharding().unansweredMessages());
         add(
                 "muster_workflows_stuck",
-                "Workflows that try again and again on this node, until that works or a person decides.",
+                "Workflows on this node that keep retrying and may need an operator.",
                 "type",
                 node.sharding().stuckWorkflows());
         add(
                 "muster_consumer_lag_seconds",
-                "How long the next event of a consumer has waited, on this node.",
+                "How long the oldest unhandled event of a consumer on this node has been waiting.",
                 "consumer",
-                node.consumers().lagSeconds());
+                node.consumers().lagSecondsByConsumer());
         add(
                 "muster_consumer_failing_shares",
-                "Shares of a consumer on this node that stand still because of a failure.",
+                "Shares of a consumer on this node that are stalled by a failure.",
                 "consumer",
-                node.consumers().failing());
+                node.consumers().failingSharesByConsumer());
         add(
                 "muster_consumer_failures_total",
                 "Failed attempts of a consumer on this node to read or handle events.",
                 "consumer",
-                node.consumers().failures());
-        journal(JournalMetrics.of(node.system()));
-        journalSize();
-        stores(StoreHealth.of(node.system()).faults());
-        replication(node.crdts().metrics());
-        streams(node.pages().streams());
+                node.consumers().failureCountsByConsumer());
+        addJournalMetrics(JournalMetrics.of(node.system()));
+        addJournalSize();
+        addStoreFaults(StoreHealth.of(node.system()).faults());
+        addReplicationMetrics(node.crdts().metrics());
+        addEventStreamMetrics(node.pages().eventStreams());
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
         used.put("heap", memory.getHeapMemoryUsage().getUsed());
@@ -92,44 +92,44 @@ public final class NodeMetrics {
         add("muster_jvm_memory_used_bytes", "Memory the JVM uses.", "area", used);
         add(
                 "muster_start_seconds",
-                "Time from the call of start until the node was up.",
-                seconds(node.startDuration().getNow(Duration.ZERO)));
+                "How long the node took to start; 0 until it is up.",
+                toSeconds(node.startDuration().getNow(Duration.ZERO)));
         return List.copyOf(metrics);
     }
 
-    private void itself() {
+    private void addNodeMetrics() {
         add(
                 "muster_build_info",
-                "Always 1; the label says which Muster this is.",
+                "Always 1; the label is the Muster version.",
                 "version",
-                Map.of(Version.text(), 1));
+                Map.of(MusterVersion.current(), 1));
         SortedMap<String, Integer> passing = new TreeMap<>();
         node.readiness().checks().forEach(check -> passing.put(check, 1));
         node.readiness().faults().forEach(fault -> passing.put(fault.check(), 0));
-        add("muster_ready", "1 while this condition of readiness holds.", "check", passing);
+        add("muster_ready", "1 while this readiness check passes, otherwise 0.", "check", passing);
         add(
                 "muster_downing_decisions_total",
-                "Decisions of this node to remove members.",
+                "Decisions by this node to down members.",
                 "ground",
-                node.recorder().decisions());
-        OwnCertificates.of(node.system())
+                node.recorder().decisionCounts());
+        NodeCertificates.of(node.system())
                 .expiry()
                 .ifPresent(expiry -> add(
                         "muster_certificate_expiry_seconds",
-                        "When the certificate of this node expires, in seconds since 1970.",
+                        "When the certificate of this node expires, as Unix time.",
                         expiry.getEpochSecond()));
     }
 
     /** Of the file and its write-ahead log; Cassandra has metrics of its own. */
-    private void journalSize() {
+    private void addJournalSize() {
         NodeSettings.Storage storage = node.settings().storage();
         Path file = storage.data().resolve(JournalFiles.NAME);
         if (storage.store() == NodeSettings.Storage.Store.SQLITE && Files.isRegularFile(file)) {
-            add("muster_journal_size_bytes", "What the SQLite journal takes on its disk.", JournalFiles.bytes(file));
+            add("muster_journal_size_bytes", "Disk space used by the SQLite journal.", JournalFiles.totalBytes(file));
         }
     }
 
-    private void members() {
+    private void addMemberMetrics() {
         SortedMap<String, Integer> byStatus = new TreeMap<>();
         for (Member.Status status : Member.Status.values()) {
             byStatus.put(status.name().toLowerCase(Locale.ROOT), 0);
@@ -143,11 +143,11 @@ public final class NodeMetrics {
         add("muster_members_unreachable", "Members this node cannot reach.", unreachable);
         add(
                 "muster_lease_seconds",
-                "How long this node may act if nobody renews its lease; 0 when it may not.",
-                seconds(node.lease().left()));
+                "Time left on the node lease; at 0 the node serves no entities.",
+                toSeconds(node.lease().left()));
     }
 
-    private void detection(Membership membership) {
+    private void addFailureDetectorMetrics(Membership membership) {
         MembershipHealth health = membership.health();
         SortedMap<String, Double> levels = new TreeMap<>();
         SortedMap<String, Integer> brokenLinks = new TreeMap<>();
@@ -160,27 +160,33 @@ public final class NodeMetrics {
             levels.put(peer.node().address(), peer.suspicionLevel());
             brokenLinks.put(peer.node().address(), peer.link() == PeerHealth.Link.DOWN ? 1 : 0);
         }
-        add("muster_swim_local_health", "How much this node distrusts its own timing, 0 to 8.", health.localHealth());
-        add("muster_swim_isolated", "1 while this node hears nobody.", health.isIsolated() ? 1 : 0);
-        add("muster_swim_suspicion_level", "How improbable a node's silence is.", "node", levels);
-        add("muster_swim_link_down", "1 while only others reach a node.", "node", brokenLinks);
+        add(
+                "muster_swim_local_health",
+                "0 when healthy, and up to 8 when this node's own timing is unreliable.",
+                health.localHealth());
+        add(
+                "muster_swim_isolated",
+                "1 while this node receives nothing from any other node.",
+                health.isIsolated() ? 1 : 0);
+        add("muster_swim_suspicion_level", "How improbable the silence of a member is (phi).", "node", levels);
+        add("muster_swim_link_down", "1 while other nodes reach a member but this node does not.", "node", brokenLinks);
         add(
                 "muster_swim_events_total",
-                "What failure detection did, dropped and bounded.",
+                "Events of the failure detector, including dropped messages and reached limits.",
                 "event",
                 membership.metrics().counts());
     }
 
-    private void entities(ShardingCounters counters) {
+    private void addEntityMetrics(ShardingCounters counters) {
         add("muster_entities", "Entities in memory.", counters.entities());
         add("muster_entity_failures_total", "Handlers, timers and pipes that threw.", counters.failures());
         add(
                 "muster_entity_failed_writes_total",
-                "Writes the journal failed or refused, as entities saw them.",
+                "Journal writes that failed or were rejected, as seen by entities.",
                 counters.failedWrites());
         add(
                 "muster_entity_overloads_total",
-                "Requests refused because too many waited for one entity.",
+                "Requests rejected because an entity's queue was full.",
                 counters.overloads());
         add(
                 "muster_malformed_frames_total",
@@ -188,17 +194,17 @@ public final class NodeMetrics {
                 counters.malformedFrames());
         add(
                 "muster_unserializable_messages_total",
-                "Requests refused because their value could not be decoded.",
+                "Requests rejected because their payload could not be decoded.",
                 counters.unserializableMessages());
-        deliveries(counters.deliveries());
+        addDeliveryMetrics(counters.deliveries());
     }
 
-    private void blocking(EntityThreads threads) {
+    private void addBlockingMetrics(EntityThreads threads) {
         add(
                 "muster_entity_blocked_handlers_total",
                 "Handlers that blocked their thread for more than a second.",
-                threads.blockedHandlers());
-        add("muster_entity_blocked_threads", "Entity threads that are blocked now.", threads.blockedThreads());
+                threads.blockedHandlerCount());
+        add("muster_entity_blocked_threads", "Entity threads that are blocked now.", threads.blockedThreadCount());
         add(
                 "muster_entity_blocking_calls",
                 "Calls of pipeBlocking and callBlocking that are running or waiting for a thread.",
@@ -206,80 +212,83 @@ public final class NodeMetrics {
                 threads.blockingCallsInProgress());
     }
 
-    private void deliveries(DeliveryCounters counters) {
-        add(
-                "muster_delivery_fenced_total",
-                "Requests that were refused because too few members heard this node.",
-                counters.fenced());
+    private void addDeliveryMetrics(DeliveryCounters counters) {
+        add("muster_delivery_fenced_total", "Requests rejected because this node had no lease.", counters.fenced());
         add(
                 "muster_delivery_strays_total",
-                "Requests of other nodes that came when their shard was not here any more.",
+                "Requests from other nodes that arrived after their shard had moved away.",
                 counters.strays());
         add(
                 "muster_delivery_undelivered_total",
-                "Requests that reached no entity, as it failed and stopped.",
+                "Requests that reached no entity, because it had failed and stopped.",
                 counters.undelivered());
         add(
                 "muster_delivery_expired_asks_total",
-                "Asks that nobody answered in time, or whose node was removed.",
+                "Asks that timed out, or whose target node was removed.",
                 counters.expiredAsks());
         add(
                 "muster_delivery_unsent_total",
-                "Requests and answers that waited for a node when it was removed.",
+                "Requests and replies still queued for a node when it was removed.",
                 counters.unsent());
         add(
                 "muster_delivery_lost_total",
-                "Requests and answers to this node that a broken connection lost.",
+                "Requests and replies to this node that were lost with a broken connection.",
                 counters.lostOnTheWay());
-        add("muster_delivery_held", "Messages that wait here for the owner of their shard.", counters.held());
+        add(
+                "muster_delivery_held",
+                "Messages buffered on this node until the owner of their shard is known.",
+                counters.held());
     }
 
-    private void journal(JournalMetrics metrics) {
+    private void addJournalMetrics(JournalMetrics metrics) {
         add("muster_journal_written_events_total", "Events stored and acknowledged.", metrics.writtenEvents());
         add("muster_journal_written_states_total", "States stored and acknowledged.", metrics.writtenStates());
         add(
                 "muster_journal_fenced_writes_total",
-                "Writes refused because another node had taken the entity over.",
+                "Writes rejected because another node had taken over the entity.",
                 metrics.fencedWrites());
         add("muster_journal_failed_writes_total", "Writes that failed.", metrics.failedWrites());
         add(
                 "muster_journal_unclear_writes_total",
-                "Writes of which the store did not say in time what became of them, so that it was asked.",
+                "Writes whose outcome the store did not report in time, so that it had to be looked up.",
                 metrics.unclearWrites());
         add(
                 "muster_journal_rejected_writes_total",
                 "Writes with an event or a state that could not be serialized.",
                 metrics.rejectedWrites());
-        add("muster_journal_writers", "Entities in memory whose events are written here.", metrics.writers());
+        add(
+                "muster_journal_writers",
+                "Entities in memory that write their events through this node.",
+                metrics.writers());
         add(
                 "muster_store_clock_skew_seconds",
                 "How far this node's clock is ahead of the Cassandra servers; negative if it is behind.",
-                seconds(metrics.clockSkew()));
+                toSeconds(metrics.clockSkew()));
     }
 
-    private void stores(List<StoreFault> faults) {
+    private void addStoreFaults(List<StoreFault> faults) {
         SortedMap<String, Integer> present = new TreeMap<>();
         for (StoreFault.Kind kind : StoreFault.Kind.values()) {
             present.put(kind.name().toLowerCase(Locale.ROOT), 0);
         }
         faults.forEach(fault -> present.put(fault.kind().name().toLowerCase(Locale.ROOT), 1));
-        add("muster_store_fault", "1 while the store takes no writes for this reason.", "kind", present);
+        add("muster_store_fault", "1 while the store rejects writes for this reason.", "kind", present);
     }
 
-    private void replication(CrdtMetrics metrics) {
+    private void addReplicationMetrics(CrdtMetrics metrics) {
         add("muster_crdt_sent_messages_total", "Messages of replicated data sent.", metrics.sentMessages());
         add("muster_crdt_received_messages_total", "Messages of replicated data accepted.", metrics.receivedMessages());
         add(
                 "muster_crdt_dropped_messages_total",
-                "Messages of replicated data that were malformed or meant for another node.",
+                "Messages of replicated data that were malformed or addressed to another node.",
                 metrics.malformedFrames() + metrics.strayFrames());
         add("muster_crdt_buffered_bytes", "Replicated data sent and not yet acknowledged.", metrics.bufferedBytes());
     }
 
-    private void streams(List<EventStream> streams) {
+    private void addEventStreamMetrics(List<EventStream> streams) {
         add(
                 "muster_event_stream_clients",
-                "Clients that listen to server-sent events.",
+                "Clients connected to server-sent event streams.",
                 streams.stream().mapToInt(EventStream::clients).sum());
         add(
                 "muster_event_stream_dropped_total",
@@ -287,11 +296,11 @@ public final class NodeMetrics {
                 streams.stream().mapToLong(EventStream::dropped).sum());
         add(
                 "muster_event_stream_cut_off_total",
-                "Clients cut off because they did not read.",
+                "Event stream clients disconnected because they stopped reading.",
                 streams.stream().mapToLong(EventStream::cutOff).sum());
     }
 
-    private static double seconds(Duration duration) {
+    private static double toSeconds(Duration duration) {
         return duration.toMillis() / 1000.0;
     }
 

@@ -8,13 +8,13 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.console.ConsoleRoutes;
-import dev.muster.runtime.shutdown.Closing;
+import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.StandardRoutes;
-import dev.muster.runtime.web.Token;
 import dev.muster.runtime.web.WebServer;
+import dev.muster.runtime.web.WebToken;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import java.io.IOException;
@@ -29,8 +29,8 @@ public final class NodePages {
     private final Crdts crdts;
     private final NodeLease lease;
     private final List<EntityType<?>> types;
-    private final BiConsumer<Node, Routes> own;
-    private final Token token;
+    private final BiConsumer<Node, Routes> applicationRoutes;
+    private final WebToken token;
     private volatile @Nullable Routes routes;
     private volatile @Nullable WebServer server;
     private @Nullable Pages embedded;
@@ -42,63 +42,65 @@ public final class NodePages {
             Crdts crdts,
             NodeLease lease,
             List<EntityType<?>> types,
-            BiConsumer<Node, Routes> own) {
+            BiConsumer<Node, Routes> applicationRoutes) {
         this.sharding = sharding;
         this.crdts = crdts;
         this.lease = lease;
         this.types = types;
-        this.own = own;
+        this.applicationRoutes = applicationRoutes;
         try {
-            this.token = Token.in(config.getString("muster.web-token-file"));
+            this.token = WebToken.fromFile(config.getString("muster.web-token-file"));
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
     }
 
     /** Answers operators who ask through other members, and starts the node's own server if the settings ask for one. */
-    public void serve(Node node, Closing closing) throws IOException {
-        AdminRoutes.answerMembers(node, sharding, lease, types, Version.text());
+    public void start(Node node, ResourceStack resources) throws IOException {
+        AdminRoutes.startQueryActor(node, sharding, lease, types, MusterVersion.current());
         NodeSettings.Web settings = node.settings().web();
         if (settings.port() < 0) {
             return;
         }
-        WebServer started = WebServer.start(settings.host(), settings.port(), settings.names(), routes(node));
-        server = closing.add(started);
+        WebServer started =
+                WebServer.start(settings.host(), settings.port(), settings.names(), getOrCreateRoutes(node));
+        server = resources.add(started);
         node.closeFirst(started::drain);
     }
 
     public URI address() {
         WebServer started = server;
         if (started == null) {
-            throw new IllegalStateException("this node serves no pages; start it with web(0)");
+            throw new IllegalStateException(
+                    "this node has no web server; start it with web(port) or set muster.web-port");
         }
         return started.address();
     }
 
-    public synchronized Pages embedded(Node node) {
+    public synchronized Pages getOrCreateEmbeddedPages(Node node) {
         if (embedded == null) {
-            embedded = new Pages(routes(node), node.settings().web().names());
+            embedded = new Pages(getOrCreateRoutes(node), node.settings().web().names());
             node.closeFirst(embedded);
         }
         return embedded;
     }
 
-    List<EventStream> streams() {
-        Routes filled = routes;
-        return filled == null ? List.of() : filled.streams();
+    List<EventStream> eventStreams() {
+        Routes built = routes;
+        return built == null ? List.of() : built.streams();
     }
 
     /** No route of the application hides those that watch the node, and none of the operator's hides one of the application. */
-    private synchronized Routes routes(Node node) {
-        Routes filled = routes;
-        if (filled == null) {
-            filled = token.routes();
-            new StandardRoutes(node).addTo(filled);
-            own.accept(node, filled);
-            new AdminRoutes(node, types).addTo(filled);
-            new ConsoleRoutes(node, sharding, crdts, lease, types).addTo(filled);
-            routes = filled;
+    private synchronized Routes getOrCreateRoutes(Node node) {
+        Routes built = routes;
+        if (built == null) {
+            built = token.newRoutes();
+            new StandardRoutes(node).addTo(built);
+            applicationRoutes.accept(node, built);
+            new AdminRoutes(node, types).addTo(built);
+            new ConsoleRoutes(node, sharding, crdts, lease, types).addTo(built);
+            routes = built;
         }
-        return filled;
+        return built;
     }
 }

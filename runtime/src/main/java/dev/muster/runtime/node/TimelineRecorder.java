@@ -3,8 +3,8 @@ package dev.muster.runtime.node;
 import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.downing.Decision;
-import dev.muster.membership.downing.Review;
-import dev.muster.runtime.shutdown.Closing;
+import dev.muster.membership.downing.DecisionReview;
+import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.timeline.Timeline;
 import dev.muster.sharding.Sharding;
 import java.time.Clock;
@@ -24,7 +24,7 @@ public final class TimelineRecorder {
 
     private final Sharding sharding;
     private final Timeline timeline = new Timeline(Clock.systemUTC());
-    private final Map<Decision.Ground, Long> decided = new ConcurrentHashMap<>();
+    private final Map<Decision.Ground, Long> decisionCountsByGround = new ConcurrentHashMap<>();
     private volatile SortedMap<String, Integer> localShards = Collections.emptySortedMap();
 
     public TimelineRecorder(Sharding sharding) {
@@ -32,15 +32,18 @@ public final class TimelineRecorder {
     }
 
     /** Starts recording, until {@code resources} is closed. */
-    public void start(ActorSystem<?> system, Membership membership, Closing resources) {
-        resources.add(membership.subscribe(event -> timeline.record("member", sentence(event))));
+    public void start(ActorSystem<?> system, Membership membership, ResourceStack resources) {
+        resources.add(membership.subscribe(event -> timeline.record("member", describe(event))));
         resources.add(membership.onDecision(decision -> {
-            decided.merge(decision.ground(), 1L, Long::sum);
-            timeline.record("downing", Review.of(decision).sentence());
+            decisionCountsByGround.merge(decision.ground(), 1L, Long::sum);
+            timeline.record("downing", DecisionReview.of(decision).summary());
         }));
         Cancellable watch = system.scheduler()
                 .scheduleAtFixedRate(
-                        SHARD_WATCH_INTERVAL, SHARD_WATCH_INTERVAL, this::recordShards, system.executionContext());
+                        SHARD_WATCH_INTERVAL,
+                        SHARD_WATCH_INTERVAL,
+                        this::recordShardChanges,
+                        system.executionContext());
         resources.add(watch::cancel);
     }
 
@@ -49,10 +52,10 @@ public final class TimelineRecorder {
     }
 
     /** How often this node has decided to remove members, by the ground for it. */
-    public Map<String, Long> decisions() {
+    public Map<String, Long> decisionCounts() {
         Map<String, Long> counts = new TreeMap<>();
         for (Decision.Ground ground : Decision.Ground.values()) {
-            counts.put(ground.name().toLowerCase(Locale.ROOT), decided.getOrDefault(ground, 0L));
+            counts.put(ground.name().toLowerCase(Locale.ROOT), decisionCountsByGround.getOrDefault(ground, 0L));
         }
         return counts;
     }
@@ -62,18 +65,18 @@ public final class TimelineRecorder {
         return localShards;
     }
 
-    private synchronized void recordShards() {
-        SortedMap<String, Integer> present = sharding.localShards();
-        present.forEach((type, count) -> {
+    private synchronized void recordShardChanges() {
+        SortedMap<String, Integer> current = sharding.localShards();
+        current.forEach((type, count) -> {
             int before = localShards.getOrDefault(type, 0);
             if (before != count) {
                 timeline.record("shard", "this node hosts " + count + " shards of " + type + ", before " + before);
             }
         });
-        localShards = Collections.unmodifiableSortedMap(present);
+        localShards = Collections.unmodifiableSortedMap(current);
     }
 
-    private static String sentence(MembershipEvent event) {
+    private static String describe(MembershipEvent event) {
         String kind = event.getClass()
                 .getSimpleName()
                 .replaceAll("(?<=[a-z])(?=[A-Z])", " ")

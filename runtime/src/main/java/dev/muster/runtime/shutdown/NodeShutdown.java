@@ -17,29 +17,29 @@ import org.slf4j.Logger;
  * the node's own resources in reverse order of opening, which hands off the entities, leaves the cluster and stops the actor system. Thread safe.
  */
 public final class NodeShutdown {
-    private static final Logger log = OneLineLogger.of(NodeShutdown.class);
+    private static final Logger LOG = OneLineLogger.of(NodeShutdown.class);
 
     /** Bounds the wait for an actor that does not stop. */
-    public static final Duration CLOSE_LIMIT = Duration.ofSeconds(24);
+    public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(24);
 
-    private final Callers callers;
-    private final Closing resources;
+    private final PreShutdownHooks preShutdownHooks;
+    private final ResourceStack resources;
     private volatile boolean isCloseRequested;
 
-    public NodeShutdown(ActorSystem<?> system, Closing resources) {
-        this.callers = Callers.of(system);
+    public NodeShutdown(ActorSystem<?> system, ResourceStack resources) {
+        this.preShutdownHooks = PreShutdownHooks.install(system);
         this.resources = resources;
     }
 
     /** Registers a source of requests to close in the first step. */
-    public void closeFirst(AutoCloseable caller) {
-        callers.add(caller);
+    public void closeFirst(AutoCloseable hook) {
+        preShutdownHooks.add(hook);
     }
 
     /** Runs both steps and returns when the node has stopped. */
     public void close() {
         isCloseRequested = true;
-        callers.close().join();
+        preShutdownHooks.close().join();
         resources.close();
     }
 
@@ -50,36 +50,39 @@ public final class NodeShutdown {
 
     /** Returns whether the first step has begun, either through {@link #close} or because the JVM is exiting. */
     public boolean hasBegun() {
-        return callers.isClosing();
+        return preShutdownHooks.isClosing();
     }
 
-    /** Leaves the cluster in good order and stops the actor system, within {@code limit}; also in a thread that was interrupted before. */
-    public static void leave(ActorSystem<?> system, Duration limit) {
+    /** Leaves the cluster in good order and stops the actor system, within {@code timeout}; also in a thread that was interrupted before. */
+    public static void leaveAndTerminate(ActorSystem<?> system, Duration timeout) {
         boolean wasInterrupted = Thread.interrupted();
-        long deadlineNanos = System.nanoTime() + limit.toNanos();
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
         CompletionStage<Done> left =
                 CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.actorSystemTerminateReason());
-        await(left, limit.toNanos() * 3 / 4, "the node did not leave in good order");
+        awaitOrWarn(
+                left,
+                timeout.toNanos() * 3 / 4,
+                "Failed to leave the cluster gracefully; terminating the actor system anyway");
         // Terminating in the ordinary way would wait for the shutdown that has just been given up.
         ((ExtendedActorSystem) system.classicSystem()).finalTerminate();
-        awaitEnd(system, deadlineNanos - System.nanoTime());
+        awaitTermination(system, deadlineNanos - System.nanoTime());
         if (wasInterrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
     /** Waits until the actor system has stopped, or says that it has not. */
-    static void awaitEnd(ActorSystem<?> system, long nanos) {
-        await(system.getWhenTerminated(), nanos, "the actor system did not stop in time");
+    static void awaitTermination(ActorSystem<?> system, long timeoutNanos) {
+        awaitOrWarn(system.getWhenTerminated(), timeoutNanos, "Timed out waiting for the actor system to terminate");
     }
 
-    private static void await(CompletionStage<?> end, long nanos, String otherwise) {
+    private static void awaitOrWarn(CompletionStage<?> stage, long timeoutNanos, String warning) {
         try {
-            end.toCompletableFuture().get(Math.max(0, nanos), TimeUnit.NANOSECONDS);
+            stage.toCompletableFuture().get(Math.max(0, timeoutNanos), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            log.warn(otherwise, e);
+            LOG.warn(warning, e);
         }
     }
 }

@@ -16,25 +16,25 @@ import dev.muster.runtime.Profile;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.coordination.Coordination;
-import dev.muster.runtime.durable.JournalLog;
+import dev.muster.runtime.durable.JournalDurableLog;
 import dev.muster.runtime.health.Readiness;
+import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.join.JoinDeadline;
-import dev.muster.runtime.join.Joining;
-import dev.muster.runtime.join.JournalProof;
+import dev.muster.runtime.join.SharedJournalVerifier;
+import dev.muster.runtime.node.MusterVersion;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodePages;
 import dev.muster.runtime.node.TimelineRecorder;
-import dev.muster.runtime.node.Version;
-import dev.muster.runtime.shutdown.Closing;
 import dev.muster.runtime.shutdown.NodeShutdown;
-import dev.muster.runtime.shutdown.ProcessEnd;
+import dev.muster.runtime.shutdown.ProcessTerminator;
+import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
-import dev.muster.sharding.release.Contract;
-import dev.muster.sharding.release.Releases;
+import dev.muster.sharding.release.ReleaseContract;
+import dev.muster.sharding.release.ReleaseManager;
 import dev.muster.sharding.startup.StoreChecks;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,23 +60,23 @@ import org.slf4j.Logger;
 /**
  * Turns {@link NodeDeclarations} into a running node.
  *
- * <p>Start-up first reads and validates the configuration without opening anything (see {@link Launch}). It then makes one or more attempts, each
+ * <p>Start-up first reads and validates the configuration without opening anything (see {@link StartupPlan}). It then makes one or more attempts, each
  * of which is an instance of this class: the constructor opens the components, and {@link #run} starts the web server and joins the cluster. A
  * failed attempt closes everything that it opened. Another attempt follows only if a newly formed cluster was dissolved and the join timeout has
  * not expired.
  */
 public final class NodeStartup {
-    private static final Logger log = OneLineLogger.of(NodeStartup.class);
-    private static final Duration CONTRACT_LIMIT = Duration.ofSeconds(30);
-    private static final Duration LEASE_LIMIT = Duration.ofSeconds(10);
+    private static final Logger LOG = OneLineLogger.of(NodeStartup.class);
+    private static final Duration CONTRACT_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
 
     /** After so long the node counts as ready, as whoever has the rest may never be reached. */
-    private static final Duration CATCH_UP_LIMIT = Duration.ofMinutes(10);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(10);
 
-    private final Launch launch;
-    private final Closing resources;
-    private final Joining joining;
-    private final Releases releases;
+    private final StartupPlan plan;
+    private final ResourceStack resources;
+    private final ClusterJoiner joiner;
+    private final ReleaseManager releaseManager;
     private final NodeComponents components;
     /** Completes when the node has joined and has the replicated data that the others have. */
     private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
@@ -94,15 +94,15 @@ public final class NodeStartup {
         /** Returns the declared entity types and those that implement consumers and coordination. */
         List<EntityType<?>> entityTypes() {
             List<EntityType<?>> all = new ArrayList<>(declarations.entityTypes());
-            all.addAll(consumers.types());
+            all.addAll(consumers.entityTypes());
             if (coordination != null) {
-                all.addAll(coordination.types());
+                all.addAll(coordination.entityTypes());
             }
             return all;
         }
     }
 
-    private record Started(Node node, NodeShutdown shutdown) {}
+    private record StartedNode(Node node, NodeShutdown shutdown) {}
 
     /**
      * Implements {@link Node.Builder#start}.
@@ -116,13 +116,14 @@ public final class NodeStartup {
     /** Implements {@link Node.Builder#startOrExit}. */
     public static Node startOrExit(NodeDeclarations declarations, Function<NodeComponents, Node> newNode) {
         try {
-            Started started = startWithRetries(declarations, newNode);
-            Node node = started.node();
-            ProcessEnd.follow(node.system(), node.membership()::decisions, started.shutdown()::isCloseRequested);
+            StartedNode startedNode = startWithRetries(declarations, newNode);
+            Node node = startedNode.node();
+            ProcessTerminator.exitWhenNodeStops(
+                    node.system(), node.membership()::decisions, startedNode.shutdown()::isCloseRequested);
             return node;
         } catch (StartFailure failure) {
             try {
-                Launch.complain(failure);
+                StartupPlan.printFailure(failure);
             } finally {
                 System.exit(2); // also where too few files can be open to load more classes
             }
@@ -130,64 +131,66 @@ public final class NodeStartup {
         }
     }
 
-    private static Started startWithRetries(NodeDeclarations declarations, Function<NodeComponents, Node> newNode) {
+    private static StartedNode startWithRetries(NodeDeclarations declarations, Function<NodeComponents, Node> newNode) {
         Application application = Application.of(declarations);
-        return OwnClassLoader.inPlace(() -> {
-            Launch planned = Launch.of(declarations.settings(), declarations.tls(), application.entityTypes());
+        return ContextClassLoaderFallback.callWithUsableLoader(() -> {
+            StartupPlan uncheckedPlan =
+                    StartupPlan.create(declarations.settings(), declarations.tls(), application.entityTypes());
             long beginNanos = System.nanoTime();
-            Launch launch = planned.checked();
-            JoinDeadline deadline = new JoinDeadline(launch.settings().network().joinTimeout());
-            return deadline.retrying(() -> attempt(launch, application, newNode, deadline, beginNanos));
+            StartupPlan plan = uncheckedPlan.runPreflightChecks();
+            JoinDeadline deadline = new JoinDeadline(plan.settings().network().joinTimeout());
+            return deadline.retryWhileDissolved(() -> attemptStart(plan, application, newNode, deadline, beginNanos));
         });
     }
 
-    private static Started attempt(
-            Launch launch,
+    private static StartedNode attemptStart(
+            StartupPlan plan,
             Application application,
             Function<NodeComponents, Node> newNode,
             JoinDeadline deadline,
             long beginNanos) {
-        Closing resources = new Closing();
+        ResourceStack resources = new ResourceStack();
         try {
-            NodeStartup startup = new NodeStartup(launch, application, resources);
+            NodeStartup startup = new NodeStartup(plan, application, resources);
             NodeComponents components = startup.components;
             Node node = newNode.apply(components);
             startup.run(node, deadline);
             components.startDuration().complete(Duration.ofNanos(System.nanoTime() - beginNanos));
-            return new Started(node, components.shutdown());
+            return new StartedNode(node, components.shutdown());
         } catch (Throwable e) {
             resources.close();
-            if (e instanceof RuntimeException failed && !(e instanceof JoinDeadline.Dissolved)) {
-                throw launch.failure(failed);
+            if (e instanceof RuntimeException failed && !(e instanceof JoinDeadline.ClusterDissolvedException)) {
+                throw plan.toStartFailure(failed);
             }
             throw e;
         }
     }
 
     /** Opens every component except the web server. The order matters, because {@code resources} closes them in reverse. */
-    private NodeStartup(Launch launch, Application application, Closing resources) {
-        this.launch = launch;
+    private NodeStartup(StartupPlan plan, Application application, ResourceStack resources) {
+        this.plan = plan;
         this.resources = resources;
-        NodeSettings settings = launch.settings();
+        NodeSettings settings = plan.settings();
 
-        JournalProof journal = launch.openJournal(resources);
-        ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "muster", launch.config());
-        resources.add(() -> NodeShutdown.leave(system, NodeShutdown.CLOSE_LIMIT));
-        journal.watchedBy(StoreHealth.of(system));
-        this.joining = new Joining(system, settings, launch.hello(), journal);
+        SharedJournalVerifier journalVerifier = plan.openJournal(resources);
+        ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "muster", plan.config());
+        resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.CLOSE_TIMEOUT));
+        journalVerifier.reportFaultsTo(StoreHealth.of(system));
+        this.joiner = new ClusterJoiner(system, settings, plan.handshakeResponse(), journalVerifier);
         NodeLease lease = NodeLease.of(system);
 
         // Membership and replication stop with the actor system, because updates must still reach the other
         // members while the node leaves.
         Membership membership = Membership.start(system);
         CompletionStage<Void> unused =
-                journal.contents().thenAccept(contents -> logStart(launch, membership, contents));
-        Crdts crdts = startReplication(launch, system, membership, lease);
+                journalVerifier.describeContents().thenAccept(contents -> logStart(plan, membership, contents));
+        Crdts crdts = startReplication(plan, system, membership, lease);
 
         NodeSettings.Hosting hosting = settings.hosting();
         Sharding sharding = resources.add(
-                Sharding.start(system, launch.types(), new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
-        this.releases = new Releases(system.classicSystem(), launch.protocol().hash());
+                Sharding.start(system, plan.types(), new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
+        this.releaseManager =
+                new ReleaseManager(system.classicSystem(), plan.protocol().hash());
 
         TimelineRecorder recorder = new TimelineRecorder(sharding);
         recorder.start(system, membership, resources);
@@ -199,7 +202,7 @@ public final class NodeStartup {
                 sharding,
                 crdts,
                 lease,
-                launch.types(),
+                plan.types(),
                 application.declarations().routes());
         this.components = new NodeComponents(
                 settings,
@@ -218,109 +221,110 @@ public final class NodeStartup {
     }
 
     private static Crdts startReplication(
-            Launch launch, ActorSystem<?> system, Membership membership, NodeLease lease) {
-        CrdtSettings replication =
-                launch.settings().profile() == Profile.LOCAL ? CrdtSettings.local() : CrdtSettings.lan();
-        return launch.hasDurableKeys()
+            StartupPlan plan, ActorSystem<?> system, Membership membership, NodeLease lease) {
+        CrdtSettings crdtSettings =
+                plan.settings().profile() == Profile.LOCAL ? CrdtSettings.local() : CrdtSettings.lan();
+        return plan.hasDurableKeys()
                 ? Crdts.start(
                         system,
                         membership,
-                        replication,
-                        new JournalLog(system, lease, launch.settings().clusterName()))
-                : Crdts.start(system, membership, replication);
+                        crdtSettings,
+                        new JournalDurableLog(system, lease, plan.settings().clusterName()))
+                : Crdts.start(system, membership, crdtSettings);
     }
 
     /** The one line from which a reader of the log knows what has been started, and on which data. */
-    private static void logStart(Launch launch, Membership membership, Optional<String> contents) {
+    private static void logStart(StartupPlan plan, Membership membership, Optional<String> contents) {
         OneLineLogger.of(Node.class)
                 .info(
-                        "Muster {} starts at {} in the cluster [{}], profile {}, {}",
-                        Version.text(),
+                        "Starting Muster {} at {} in the cluster [{}], profile {}, {}",
+                        MusterVersion.current(),
                         membership.self().node().address(),
-                        launch.settings().clusterName(),
-                        launch.settings().profile().name().toLowerCase(Locale.ROOT),
-                        launch.journal(contents));
+                        plan.settings().clusterName(),
+                        plan.settings().profile().name().toLowerCase(Locale.ROOT),
+                        plan.describeJournal(contents));
     }
 
     /** Puts the opened components into service and returns when the node is up. */
     private void run(Node node, JoinDeadline deadline) {
-        ReadinessChecks.register(components, launch.needsJournal(), caughtUp);
+        ReadinessChecks.register(components, plan.needsJournal(), caughtUp);
         components.consumers().attach(node, components.sharding());
-        servePages(node);
-        join(deadline);
-        components.consumers().start(node);
+        startWebServer(node);
+        joinCluster(deadline);
+        components.consumers().activateShares(node);
     }
 
-    private void servePages(Node node) {
+    private void startWebServer(Node node) {
         try {
-            components.pages().serve(node, resources);
+            components.pages().start(node, resources);
         } catch (IOException e) {
-            NodeSettings.Web web = launch.settings().web();
-            throw Launch.bindFailure("muster.web-port", web.host(), web.port(), e);
+            NodeSettings.Web web = plan.settings().web();
+            throw StartupPlan.bindFailure("muster.web-port", web.host(), web.port(), e);
         }
     }
 
     /** Joins the cluster and waits until the node is up, and sees itself so. */
-    private void join(JoinDeadline deadline) {
+    private void joinCluster(JoinDeadline deadline) {
         ActorSystem<?> system = components.system();
         Membership membership = components.membership();
         NodeId self = membership.self().node();
-        CompletableFuture<Void> seesItself = new CompletableFuture<>();
+        CompletableFuture<Void> selfUp = new CompletableFuture<>();
         Consumer<MembershipEvent> listener = event -> {
             if (event instanceof MembershipEvent.Up && event.node().equals(self)) {
-                seesItself.complete(null);
+                selfUp.complete(null);
             }
         };
         StoreChecks checks = new StoreChecks(
                 system.classicSystem(),
-                launch.types(),
-                launch.protocol().hash(),
-                () -> StoreReaders.view(system, launch.settings()),
-                JournalLog::persistenceId);
+                plan.types(),
+                plan.protocol().hash(),
+                () -> StoreReaders.openView(system, plan.settings()),
+                JournalDurableLog::persistenceId);
         Subscription subscription = membership.subscribe(listener);
         try {
-            if (launch.needsJournal()) {
-                checks.beforeJoin(awaitContract(releases.read()));
+            if (plan.needsJournal()) {
+                checks.checkBeforeJoin(awaitContract(releaseManager.readContract()));
             }
-            awaitContract(releases.agree());
-            joining.join(self, seesItself, deadline);
+            awaitContract(releaseManager.joinContract());
+            joiner.join(self, selfUp, deadline);
         } finally {
             subscription.close();
         }
         // A member that had not seen this one yet may have changed the contract.
-        Contract contract = awaitContract(releases.agree());
-        if (launch.needsJournal()) {
-            checks.afterJoin(contract);
+        ReleaseContract contract = awaitContract(releaseManager.joinContract());
+        if (plan.needsJournal()) {
+            checks.checkAfterJoin(contract);
         }
-        releases.follow(
+        releaseManager.startWatchingMembers(
                 (ExtendedActorSystem) system.classicSystem(),
                 system.settings().config().getBoolean("muster.keep-rollback"));
         awaitLease();
         awaitDurableKeys();
         if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()) {
             throw new StartFailure(
-                    "this node has stopped while it started, perhaps as its cluster went on without it; start it again");
+                    "this node stopped during startup, possibly because the cluster removed it; " + "start it again");
         }
         components
                 .crdts()
-                .catchUp(Level.MAJORITY, CATCH_UP_LIMIT)
-                .whenComplete((done, late) -> caughtUp.complete(null));
+                .catchUp(Level.MAJORITY, CATCH_UP_TIMEOUT)
+                .whenComplete((done, failure) -> caughtUp.complete(null));
     }
 
     /** Fails if this release would lose something of what is stored. */
-    private static Contract awaitContract(CompletionStage<Contract> contract) {
+    private static ReleaseContract awaitContract(CompletionStage<ReleaseContract> contract) {
         try {
-            return contract.toCompletableFuture().get(CONTRACT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return contract.toCompletableFuture().get(CONTRACT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new StartFailure("the start was interrupted while the node looked at what is stored", e);
+            throw new StartFailure(
+                    "the start was interrupted while the node was reading the release contract from the store", e);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new StartFailure(String.valueOf(cause.getMessage()), cause);
         } catch (TimeoutException e) {
             throw new StartFailure(
-                    "the store did not say within " + CONTRACT_LIMIT.toSeconds()
-                            + " s what it has; see whether it works",
+                    "timed out after " + CONTRACT_TIMEOUT.toSeconds()
+                            + " s reading the release contract from the store; check that the store is reachable",
                     e);
         }
     }
@@ -328,11 +332,11 @@ public final class NodeStartup {
     /** Entities refuse what comes before it; a node that is up has it within milliseconds, unless too few members hear it. */
     private void awaitLease() {
         try {
-            components.lease().granted().toCompletableFuture().get(LEASE_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            components.lease().granted().toCompletableFuture().get(LEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            log.warn("this node is up, but has no lease yet, so its entities refuse requests", e);
+            LOG.warn("This node is up but has no lease yet, so its entities reject requests", e);
         }
     }
 
@@ -341,7 +345,7 @@ public final class NodeStartup {
         try {
             components
                     .crdts()
-                    .restored(launch.settings().network().joinTimeout())
+                    .restored(plan.settings().network().joinTimeout())
                     .toCompletableFuture()
                     .get();
         } catch (ExecutionException e) {

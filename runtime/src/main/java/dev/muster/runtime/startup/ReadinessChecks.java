@@ -27,31 +27,34 @@ final class ReadinessChecks {
     static void register(NodeComponents node, boolean needsJournal, CompletableFuture<Void> caughtUp) {
         Readiness readiness = node.readiness();
         ActorSystem<?> system = node.system();
-        readiness.require("member-up", () -> memberFault(system, node.membership()));
+        readiness.require("member-up", () -> checkMemberUp(system, node.membership()));
         readiness.require(
                 "lease",
-                () -> node.lease().isValid() ? Optional.empty() : Optional.of("too few members hear this node"));
+                () -> node.lease().isValid()
+                        ? Optional.empty()
+                        : Optional.of("this node has no lease, because too few members can reach it"));
         readiness.require(
                 "entities",
                 () -> node.sharding().isReady()
                         ? Optional.empty()
-                        : Optional.of("the cluster does not know yet that this node hosts entities"));
-        readiness.require("entity-threads", EntityThreads.of(system)::saturation);
+                        : Optional.of("this node has not been registered as a host of entities yet"));
+        readiness.require("entity-threads", EntityThreads.of(system)::saturationReason);
         readiness.require(
                 "replicated-data",
                 () -> caughtUp.isDone()
                         ? Optional.empty()
-                        : Optional.of("this node does not have all yet that the others have"));
+                        : Optional.of("this node has not yet received all replicated data from the other members"));
         if (needsJournal) {
             readiness.require(
                     "journal-writable",
-                    () -> journalFault(system, node.settings().storage()));
+                    () -> checkJournalWritable(system, node.settings().storage()));
         }
         readiness.require(
-                "staying", () -> node.shutdown().hasBegun() ? Optional.of("this node leaves") : Optional.empty());
+                "staying",
+                () -> node.shutdown().hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());
     }
 
-    private static Optional<String> memberFault(ActorSystem<?> system, Membership membership) {
+    private static Optional<String> checkMemberUp(ActorSystem<?> system, Membership membership) {
         if (system.whenTerminated().isCompleted()) {
             return Optional.of("the actor system has stopped");
         }
@@ -59,7 +62,7 @@ final class ReadinessChecks {
         return status == Member.Status.UP ? Optional.empty() : Optional.of("this member is " + status);
     }
 
-    private static Optional<String> journalFault(ActorSystem<?> system, NodeSettings.Storage storage) {
+    private static Optional<String> checkJournalWritable(ActorSystem<?> system, NodeSettings.Storage storage) {
         Path journal = storage.data().resolve(JournalFiles.NAME);
         boolean isFile = storage.store() == NodeSettings.Storage.Store.SQLITE;
         return StoreHealth.of(system).faults().stream()

@@ -13,17 +13,17 @@ public final class StoreDrivers {
      *
      * @throws StartFailure if it is not on the class path
      */
-    public static void require(Store store) {
-        if (isThere(store)) {
+    public static void requireDriver(Store store) {
+        if (isOnClassPath(store)) {
             return;
         }
         Store other = store == Store.SQLITE ? Store.CASSANDRA : Store.SQLITE;
-        throw new StartFailure("this node stores something, and muster.store is " + name(store)
-                + ", whose driver is not on the class path; add the dependency dev.muster:muster-" + name(store)
-                + (isThere(other) ? ", or set muster.store to " + name(other) : ""));
+        throw new StartFailure("this node needs a store, and muster.store is " + settingValue(store)
+                + ", whose driver is not on the class path; add the dependency dev.muster:muster-" + settingValue(store)
+                + (isOnClassPath(other) ? ", or set muster.store to " + settingValue(other) : ""));
     }
 
-    private static boolean isThere(Store store) {
+    private static boolean isOnClassPath(Store store) {
         String driver = switch (store) {
             case SQLITE -> "org.sqlite.JDBC";
             case CASSANDRA -> "com.datastax.oss.driver.api.core.CqlSession";
@@ -36,7 +36,7 @@ public final class StoreDrivers {
         }
     }
 
-    private static String name(Store store) {
+    private static String settingValue(Store store) {
         return store.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -25,30 +25,30 @@ public final class StoreReaders {
     }
 
     /** The same for the start-up checks, whose module does not know the stores. */
-    public static StoreView view(ClassicActorSystemProvider system, NodeSettings settings) {
-        return new View(open(system, settings));
+    public static StoreView openView(ClassicActorSystemProvider system, NodeSettings settings) {
+        return new ReaderBackedView(open(system, settings));
     }
 
-    private record View(StoreReader reader) implements StoreView {
+    private record ReaderBackedView(StoreReader reader) implements StoreView {
         @Override
-        public Optional<Object> state(String persistenceId) {
-            return reader.state(persistenceId).map(StoreReader.State::value);
+        public Optional<Object> readState(String persistenceId) {
+            return reader.readState(persistenceId).map(StoreReader.StoredState::value);
         }
 
         @Override
-        public StateIds stateIds(String entityType, Optional<String> after) {
-            StoreReader.StateIds page = reader.stateIds(entityType, after);
-            return new StateIds(page.ids(), page.next());
+        public StateIdPage readStateIds(String entityType, Optional<String> after) {
+            StoreReader.StateIdPage page = reader.listStateIds(entityType, after);
+            return new StateIdPage(page.ids(), page.next());
         }
 
         @Override
-        public Optional<SelectedSnapshot> snapshot(String persistenceId) {
-            return reader.snapshot(persistenceId);
+        public Optional<SelectedSnapshot> readLatestSnapshot(String persistenceId) {
+            return reader.readNewestSnapshot(persistenceId);
         }
 
         @Override
-        public long highest(String persistenceId) {
-            return reader.highest(persistenceId);
+        public long readHighestSequenceNr(String persistenceId) {
+            return reader.readHighestSequenceNr(persistenceId);
         }
 
         @Override

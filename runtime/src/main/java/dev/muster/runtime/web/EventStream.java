@@ -31,36 +31,36 @@ public final class EventStream {
     static final String MEDIA_TYPE = "text/event-stream";
 
     /** After an error status a browser never comes back, after a stream that ends it does. */
-    private static final String FULL =
+    private static final String FULL_RESPONSE =
             ": this node serves " + MAX_CLIENTS + " clients of this stream already\nretry: 5000\n\n";
 
-    private static final String CLOSED = ": this node is closing\nretry: 5000\n\n";
+    private static final String CLOSED_RESPONSE = ": this node is closing\nretry: 5000\n\n";
 
-    static final long WRITE_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long WRITE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final Logger log = OneLineLogger.of(EventStream.class);
+    private static final Logger LOG = OneLineLogger.of(EventStream.class);
 
     private final Supplier<String> snapshot;
-    private final Function<WebRequest, AutoCloseable> visit;
-    private final List<EventClient> clients = new CopyOnWriteArrayList<>();
+    private final Function<WebRequest, AutoCloseable> onConnect;
+    private final List<EventStreamClient> clients = new CopyOnWriteArrayList<>();
     /** The newest snapshots, for who comes later; guarded by itself, so that nobody misses one while he comes. */
-    private final Outbox present = new Outbox(QUEUED_FRAMES);
+    private final EventFrameQueue latestSnapshots = new EventFrameQueue(QUEUED_FRAMES);
 
-    private final AtomicInteger admitted = new AtomicInteger();
+    private final AtomicInteger admittedCount = new AtomicInteger();
     private final AtomicBoolean isRefreshing = new AtomicBoolean();
     private final AtomicLong cutOff = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
     private @Nullable String lastSnapshot;
     private volatile boolean isClosed;
 
-    EventStream(Supplier<String> snapshot, Function<WebRequest, AutoCloseable> visit) {
+    EventStream(Supplier<String> snapshot, Function<WebRequest, AutoCloseable> onConnect) {
         this.snapshot = snapshot;
-        this.visit = visit;
+        this.onConnect = onConnect;
     }
 
     /** Sends an event to everyone who listens now. Under overload the oldest waiting one is dropped. */
     public void publish(String name, String data) {
-        sendAll(new Outbox.Frame(Outbox.Frame.Kind.EVENT, name, data));
+        broadcast(new EventFrameQueue.Frame(EventFrameQueue.Frame.Kind.EVENT, name, data));
     }
 
     /**
@@ -68,10 +68,10 @@ public final class EventStream {
      * snapshot of that name. Of more than {@value #QUEUED_FRAMES} names the oldest is forgotten.
      */
     public void publishSnapshot(String name, String data) {
-        Outbox.Frame frame = new Outbox.Frame(Outbox.Frame.Kind.SNAPSHOT, name, data);
-        synchronized (present) {
-            present.offer(frame);
-            sendAll(frame);
+        EventFrameQueue.Frame frame = new EventFrameQueue.Frame(EventFrameQueue.Frame.Kind.SNAPSHOT, name, data);
+        synchronized (latestSnapshots) {
+            latestSnapshots.offer(frame);
+            broadcast(frame);
         }
     }
 
@@ -90,7 +90,7 @@ public final class EventStream {
         return dropped.get();
     }
 
-    private void sendAll(Outbox.Frame frame) {
+    private void broadcast(EventFrameQueue.Frame frame) {
         clients.forEach(client -> client.offer(frame));
     }
 
@@ -99,51 +99,52 @@ public final class EventStream {
      *
      * @return ends when the client has gone
      */
-    CompletableFuture<Void> accept(Call call, WebRequest request) throws IOException {
-        if (admitted.incrementAndGet() > MAX_CLIENTS || isClosed) {
-            admitted.decrementAndGet();
-            call.send(WebResponse.of(200, MEDIA_TYPE, isClosed ? CLOSED : FULL));
+    CompletableFuture<Void> accept(HttpCall call, WebRequest request) throws IOException {
+        if (admittedCount.incrementAndGet() > MAX_CLIENTS || isClosed) {
+            admittedCount.decrementAndGet();
+            call.send(WebResponse.of(200, MEDIA_TYPE, isClosed ? CLOSED_RESPONSE : FULL_RESPONSE));
             return CompletableFuture.completedFuture(null);
         }
         try {
-            EventClient client = new EventClient(call.stream(MEDIA_TYPE), () -> begin(request), this::gone);
+            EventStreamClient client = new EventStreamClient(
+                    call.startStream(MEDIA_TYPE), () -> onClientConnected(request), this::onClientDisconnected);
             register(client);
             return client.start();
         } catch (IOException | RuntimeException e) {
-            admitted.decrementAndGet();
+            admittedCount.decrementAndGet();
             throw e;
         }
     }
 
     /** Runs in the client's own thread: a snapshot may take long, and a request must not wait for it. */
-    private AutoCloseable begin(WebRequest request) {
-        sample();
-        return visit.apply(request);
+    private AutoCloseable onClientConnected(WebRequest request) {
+        publishSnapshotIfChanged();
+        return onConnect.apply(request);
     }
 
-    private void register(EventClient client) {
-        synchronized (present) {
+    private void register(EventStreamClient client) {
+        synchronized (latestSnapshots) {
             if (isClosed) {
                 client.stop();
             }
-            present.frames().forEach(client::offer);
+            latestSnapshots.frames().forEach(client::offer);
             clients.add(client);
         }
     }
 
-    private void gone(EventClient client) {
+    private void onClientDisconnected(EventStreamClient client) {
         if (clients.remove(client)) {
-            admitted.decrementAndGet();
-            dropped.addAndGet(client.dropped());
+            admittedCount.decrementAndGet();
+            dropped.addAndGet(client.droppedFrames());
         }
     }
 
     /** Has {@code sampler} look whether the snapshot has changed, and tell the clients if so; called some times a second. */
-    void refresh(Executor sampler) {
+    void refreshSnapshotAsync(Executor sampler) {
         if (!clients.isEmpty() && isRefreshing.compareAndSet(false, true)) {
             sampler.execute(() -> {
                 try {
-                    sample();
+                    publishSnapshotIfChanged();
                 } finally {
                     isRefreshing.set(false);
                 }
@@ -152,9 +153,9 @@ public final class EventStream {
     }
 
     /** Cuts off every client whose present write has lasted for too long. */
-    void cutOffStalled(long nowNanos) {
-        for (EventClient client : clients) {
-            if (client.isStalled(nowNanos, WRITE_LIMIT_NANOS)) {
+    void disconnectStalledClients(long nowNanos) {
+        for (EventStreamClient client : clients) {
+            if (client.isStalled(nowNanos, WRITE_TIMEOUT_NANOS)) {
                 cutOff.incrementAndGet();
                 client.stop();
             }
@@ -163,21 +164,21 @@ public final class EventStream {
 
     /** Does not wait for a snapshot that is being taken. */
     void close() {
-        synchronized (present) {
+        synchronized (latestSnapshots) {
             isClosed = true;
-            clients.forEach(EventClient::stop);
+            clients.forEach(EventStreamClient::stop);
         }
     }
 
-    private synchronized void sample() {
+    private synchronized void publishSnapshotIfChanged() {
         try {
-            String now = snapshot.get();
-            if (!now.equals(lastSnapshot)) {
-                lastSnapshot = now;
-                publishSnapshot("snapshot", now);
+            String current = snapshot.get();
+            if (!current.equals(lastSnapshot)) {
+                lastSnapshot = current;
+                publishSnapshot("snapshot", current);
             }
         } catch (Throwable e) {
-            log.warn("cannot take a snapshot for the event stream", e);
+            LOG.warn("Failed to take a snapshot for an event stream", e);
         }
     }
 }

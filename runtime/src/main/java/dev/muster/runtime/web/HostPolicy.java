@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param names what else it answers to
  */
 record HostPolicy(HostName host, List<HostName> names) {
-    private static final String NOTHING_ELSE =
+    private static final String COMMON_DIRECTIVES =
             "object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
     /** The content security policy of pages that another server serves. */
-    static final String SAME_ORIGIN = "default-src 'self'; " + NOTHING_ELSE;
+    static final String SAME_ORIGIN_POLICY = "default-src 'self'; " + COMMON_DIRECTIVES;
 
     /** RFC 6454, section 7.1. {@link java.net.URI} finds no host in a name with an underscore, which browsers accept. */
     private static final Pattern ORIGIN =
@@ -39,13 +39,13 @@ record HostPolicy(HostName host, List<HostName> names) {
         if (header == null) {
             return false;
         }
-        HostName name = nameIn(header);
+        HostName name = parseHostHeader(header);
         if (name.equals(host) || names.contains(name)) {
             return true;
         }
         if (host.isWildcard()) {
             // Rebinding needs a name that the foreign site controls, and an address is none.
-            return name.isLiteral() || LOOPBACK.contains(name);
+            return name.isIpLiteral() || LOOPBACK.contains(name);
         }
         return host.isLoopback() && LOOPBACK.contains(name);
     }
@@ -65,19 +65,22 @@ record HostPolicy(HostName host, List<HostName> names) {
         if (!parts.matches()) {
             return false;
         }
-        HostName from = HostName.of(parts.group(1));
-        HostName to = nameIn(hostHeader);
-        return from.equals(to) || names.contains(from) || (from.isLoopback() && to.isLoopback());
+        HostName originHost = HostName.of(parts.group(1));
+        HostName targetHost = parseHostHeader(hostHeader);
+        return originHost.equals(targetHost)
+                || names.contains(originHost)
+                || (originHost.isLoopback() && targetHost.isLoopback());
     }
 
     /** The content security policy: nothing from elsewhere, and connections and frames only to nodes on the same host. */
     String contentSecurityPolicy() {
-        String bound = "http://" + host.inUri() + ":*";
+        String bound = "http://" + host.toUriHost() + ":*";
         String peers = host.isLoopback() ? "http://127.0.0.1:* http://localhost:* " + bound : bound;
-        return "default-src 'self'; connect-src 'self' " + peers + "; frame-src 'self' " + peers + "; " + NOTHING_ELSE;
+        return "default-src 'self'; connect-src 'self' " + peers + "; frame-src 'self' " + peers + "; "
+                + COMMON_DIRECTIVES;
     }
 
-    private static HostName nameIn(String hostHeader) {
+    private static HostName parseHostHeader(String hostHeader) {
         int colon = hostHeader.lastIndexOf(':');
         return HostName.of(colon > hostHeader.lastIndexOf(']') ? hostHeader.substring(0, colon) : hostHeader);
     }

@@ -39,12 +39,12 @@ final class JdkExchange implements Exchange {
 
     @Override
     public String rawPath() {
-        return escaped(exchange.getRequestURI().getRawPath());
+        return escapeRawBytes(exchange.getRequestURI().getRawPath());
     }
 
     @Override
     public String rawQuery() {
-        return escaped(exchange.getRequestURI().getRawQuery());
+        return escapeRawBytes(exchange.getRequestURI().getRawQuery());
     }
 
     @Override
@@ -113,7 +113,7 @@ final class JdkExchange implements Exchange {
     }
 
     /** The JDK reads the request line as Latin-1, but clients such as curl send unescaped UTF-8. */
-    private static String escaped(@Nullable String raw) {
+    private static String escapeRawBytes(@Nullable String raw) {
         return raw == null ? "" : Utf8.escapeNonAscii(raw.getBytes(StandardCharsets.ISO_8859_1));
     }
 }

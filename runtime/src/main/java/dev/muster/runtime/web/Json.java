@@ -19,7 +19,7 @@ public final class Json {
 
     /** Writes one value, or the members of one object. */
     @FunctionalInterface
-    interface Content {
+    interface JsonWriter {
         void writeTo(JsonGenerator json) throws IOException;
     }
 
@@ -28,24 +28,24 @@ public final class Json {
     /** {@code text} in quotes, with everything escaped that JSON wants escaped, and {@code <} too, so that it is safe in HTML. */
     public static String quote(String text) {
         Objects.requireNonNull(text, "text");
-        return value(json -> json.writeString(text));
+        return writer(json -> json.writeString(text));
     }
 
     /** The object with these members, on one line. */
-    static String object(Content members) {
-        return value(json -> {
+    static String writeObject(JsonWriter fields) {
+        return writer(json -> {
             json.writeStartObject();
-            members.writeTo(json);
+            fields.writeTo(json);
             json.writeEndObject();
         });
     }
 
-    private static String value(Content value) {
+    private static String writer(JsonWriter writer) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(text)) {
-            value.writeTo(json);
-        } catch (IOException unwritable) {
-            throw new UncheckedIOException(unwritable);
+            writer.writeTo(json);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return text.toString();
     }

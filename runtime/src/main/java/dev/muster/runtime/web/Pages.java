@@ -16,16 +16,16 @@ import org.slf4j.Logger;
  * the refusal of other sites' pages are the same as with {@link WebServer}. Thread safe.
  */
 public final class Pages implements AutoCloseable {
-    private static final Logger log = OneLineLogger.of(Pages.class);
-    private static final long REFRESH_MILLIS = 200;
+    private static final Logger LOG = OneLineLogger.of(Pages.class);
+    private static final long TICK_INTERVAL_MILLIS = 200;
 
     private final Routes routes;
     private final List<HostName> names;
     private final ScheduledExecutorService ticker =
-            Executors.newSingleThreadScheduledExecutor(daemon("muster-web-ticker"));
+            Executors.newSingleThreadScheduledExecutor(daemonThreadFactory("muster-web-ticker"));
 
     /** At most a thread for each stream to which somebody listens: a snapshot that takes long holds up nobody else. */
-    private final ExecutorService samplers = Executors.newCachedThreadPool(daemon("muster-web-snapshot"));
+    private final ExecutorService samplers = Executors.newCachedThreadPool(daemonThreadFactory("muster-web-snapshot"));
 
     /** Serves {@code routes}, which must not change afterward, with no additional names. */
     public Pages(Routes routes) {
@@ -41,9 +41,9 @@ public final class Pages implements AutoCloseable {
     public Pages(Routes routes, List<String> names) {
         this.routes = routes;
         this.names = names.stream().map(HostName::of).toList();
-        tick(() -> routes.streams().forEach(stream -> {
-            stream.cutOffStalled(System.nanoTime());
-            stream.refresh(samplers);
+        scheduleOnTick(() -> routes.streams().forEach(stream -> {
+            stream.disconnectStalledClients(System.nanoTime());
+            stream.refreshSnapshotAsync(samplers);
         }));
     }
 
@@ -53,9 +53,9 @@ public final class Pages implements AutoCloseable {
      * @throws IOException if the client has gone before that
      */
     public void serve(Exchange exchange) throws IOException {
-        Call call = new Call(exchange, routes, HostPolicy.SAME_ORIGIN, names);
-        if (call.read()) {
-            call.answer(() -> {}).join();
+        HttpCall call = new HttpCall(exchange, routes, HostPolicy.SAME_ORIGIN_POLICY, names);
+        if (call.readRequest()) {
+            call.respond(() -> {}).join();
         }
     }
 
@@ -69,20 +69,20 @@ public final class Pages implements AutoCloseable {
 
     /** Runs a task some times a second, until these pages are closed. */
     @SuppressWarnings("FutureReturnValueIgnored") // a tick catches whatever it meets; closing ends the ticker
-    void tick(Runnable task) {
+    void scheduleOnTick(Runnable task) {
         Runnable guarded = () -> {
             try {
                 task.run();
             } catch (Throwable e) { // anything that escapes would cancel all later runs
                 if (!ticker.isShutdown()) {
-                    log.warn("cannot look after the event streams", e);
+                    LOG.warn("Periodic maintenance of web connections and event streams failed", e);
                 }
             }
         };
-        ticker.scheduleWithFixedDelay(guarded, REFRESH_MILLIS, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
+        ticker.scheduleWithFixedDelay(guarded, TICK_INTERVAL_MILLIS, TICK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    static ThreadFactory daemon(String name) {
+    static ThreadFactory daemonThreadFactory(String name) {
         return task -> {
             Thread thread = new Thread(task, name);
             thread.setDaemon(true);

@@ -17,13 +17,13 @@ import java.util.stream.Collectors;
  * {"ann":{"metas":[{"phx_ref":"1f-1","device":"phone"}]}}}, where each of the {@code metas} is a session with its metadata.
  */
 public final class PresenceJson {
-    private static final String REFERENCE = "phx_ref";
+    private static final String REFERENCE_FIELD = "phx_ref";
 
     private PresenceJson() {}
 
     /** Who is present, for {@code Presence.syncState}. */
     public static String state(Collection<Entry> entries) {
-        return Json.object(json -> write(json, entries));
+        return Json.writeObject(json -> writeEntries(json, entries));
     }
 
     /** What changed, for {@code Presence.syncDiff}: {@code {"joins":{...},"leaves":{...}}}. */
@@ -34,17 +34,17 @@ public final class PresenceJson {
                 .filter(change -> change.cause() != Cause.UPDATED)
                 .map(Change::entry)
                 .toList();
-        return Json.object(json -> {
+        return Json.writeObject(json -> {
             json.writeObjectFieldStart("joins");
-            write(json, joined);
+            writeEntries(json, joined);
             json.writeEndObject();
             json.writeObjectFieldStart("leaves");
-            write(json, left);
+            writeEntries(json, left);
             json.writeEndObject();
         });
     }
 
-    private static void write(JsonGenerator json, Collection<Entry> entries) throws IOException {
+    private static void writeEntries(JsonGenerator json, Collection<Entry> entries) throws IOException {
         Map<String, List<Entry>> byKey =
                 entries.stream().collect(Collectors.groupingBy(Entry::key, TreeMap::new, Collectors.toList()));
         for (var sessions : byKey.entrySet()) {
@@ -52,10 +52,10 @@ public final class PresenceJson {
             json.writeArrayFieldStart("metas");
             for (Entry entry : sessions.getValue()) {
                 json.writeStartObject();
-                json.writeStringField(REFERENCE, entry.session());
-                for (var member : entry.metadata().entrySet()) {
-                    if (!member.getKey().equals(REFERENCE)) {
-                        json.writeStringField(member.getKey(), member.getValue());
+                json.writeStringField(REFERENCE_FIELD, entry.session());
+                for (var field : entry.metadata().entrySet()) {
+                    if (!field.getKey().equals(REFERENCE_FIELD)) {
+                        json.writeStringField(field.getKey(), field.getValue());
                     }
                 }
                 json.writeEndObject();

@@ -21,19 +21,19 @@ import org.jspecify.annotations.Nullable;
 public final class Routes {
     private final List<Route> routes;
     private final List<EventStream> streams;
-    private final Token token;
+    private final WebToken token;
     private final boolean needsToken;
 
     /** No routes yet, and no token. */
     public Routes() {
-        this(Token.NONE);
+        this(WebToken.NONE);
     }
 
-    Routes(Token token) {
+    Routes(WebToken token) {
         this(new ArrayList<>(), new ArrayList<>(), token, false);
     }
 
-    private Routes(List<Route> routes, List<EventStream> streams, Token token, boolean needsToken) {
+    private Routes(List<Route> routes, List<EventStream> streams, WebToken token, boolean needsToken) {
         this.routes = routes;
         this.streams = streams;
         this.token = token;
@@ -50,7 +50,7 @@ public final class Routes {
 
     /** Answers GET and HEAD on {@code path}. */
     public Routes get(String path, Handler handler) {
-        return add("GET", path, handler, null, false);
+        return addRoute("GET", path, handler, null, false);
     }
 
     /**
@@ -59,12 +59,12 @@ public final class Routes {
      * @param handler must not wait for anything
      */
     public Routes quick(String path, Handler handler) {
-        return add("GET", path, handler, null, true);
+        return addRoute("GET", path, handler, null, true);
     }
 
     /** Answers POST on {@code path}. */
     public Routes post(String path, Handler handler) {
-        return add("POST", path, handler, null, false);
+        return addRoute("POST", path, handler, null, false);
     }
 
     /**
@@ -73,8 +73,8 @@ public final class Routes {
      * @throws IllegalArgumentException if there is no such file
      */
     public Routes resource(String path, String classpathResource) {
-        byte[] content = read(classpathResource);
-        String type = mediaType(classpathResource);
+        byte[] content = readResource(classpathResource);
+        String type = mediaTypeOf(classpathResource);
         return get(path, request -> new WebResponse(200, type, content, Map.of("Cache-Control", "no-cache")));
     }
 
@@ -92,16 +92,17 @@ public final class Routes {
     /**
      * Serves server-sent events as {@link #events(String, Supplier)} does, and tells when a client comes and goes.
      *
-     * @param visit called when a client has connected, on its own thread; what it returns is closed when the client is gone
+     * @param onConnect called when a client has connected, on its own thread; what it returns is closed when the client is gone
      */
-    public EventStream events(String path, Supplier<String> snapshot, Function<WebRequest, AutoCloseable> visit) {
-        EventStream stream = new EventStream(snapshot, visit);
+    public EventStream events(String path, Supplier<String> snapshot, Function<WebRequest, AutoCloseable> onConnect) {
+        EventStream stream = new EventStream(snapshot, onConnect);
         streams.add(stream);
-        add("GET", path, request -> WebResponse.of(200, EventStream.MEDIA_TYPE, ""), stream, true);
+        addRoute("GET", path, request -> WebResponse.of(200, EventStream.MEDIA_TYPE, ""), stream, true);
         return stream;
     }
 
-    private Routes add(String method, String path, Handler handler, @Nullable EventStream stream, boolean isQuick) {
+    private Routes addRoute(
+            String method, String path, Handler handler, @Nullable EventStream stream, boolean isQuick) {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("path must start with '/', was " + path);
         }
@@ -117,29 +118,29 @@ public final class Routes {
 
     /** The first route for the path and method; if only other methods fit, they are in {@code allowed}. */
     Match match(String method, String rawPath) {
-        String wanted = method.equals("HEAD") ? "GET" : method;
+        String effectiveMethod = method.equals("HEAD") ? "GET" : method;
         // Decoded only after the split, so that an escaped slash stays inside its segment.
         List<String> segments =
-                Stream.of(rawPath.split("/", -1)).map(Routes::decoded).toList();
-        List<String> allowed = new ArrayList<>();
+                Stream.of(rawPath.split("/", -1)).map(Routes::decodePath).toList();
+        List<String> allowedMethods = new ArrayList<>();
         for (Route route : routes) {
-            Optional<Map<String, String>> parameters = route.parameters(segments);
+            Optional<Map<String, String>> parameters = route.matchSegments(segments);
             if (parameters.isPresent()) {
-                if (route.method.equals(wanted)) {
+                if (route.method.equals(effectiveMethod)) {
                     return new Match(route, parameters.get(), List.of());
                 }
-                allowed.add(route.method);
+                allowedMethods.add(route.method);
             }
         }
-        return new Match(null, Map.of(), allowed);
+        return new Match(null, Map.of(), allowedMethods);
     }
 
     /** Decodes a path or a segment; throws {@link IllegalArgumentException} if an escape is malformed or not UTF-8. */
-    static String decoded(String raw) {
+    static String decodePath(String raw) {
         return Utf8.unescape(raw, "path");
     }
 
-    private static byte[] read(String classpathResource) {
+    private static byte[] readResource(String classpathResource) {
         ClassLoader context = Thread.currentThread().getContextClassLoader();
         ClassLoader loader = context == null ? Routes.class.getClassLoader() : context;
         try (InputStream in = loader.getResourceAsStream(classpathResource)) {
@@ -152,9 +153,9 @@ public final class Routes {
         }
     }
 
-    private static String mediaType(String name) {
-        String ending = name.substring(name.lastIndexOf('.') + 1);
-        return switch (ending) {
+    private static String mediaTypeOf(String name) {
+        String extension = name.substring(name.lastIndexOf('.') + 1);
+        return switch (extension) {
             case "html" -> "text/html; charset=utf-8";
             case "css" -> "text/css; charset=utf-8";
             case "js", "mjs" -> "text/javascript; charset=utf-8";
@@ -167,7 +168,7 @@ public final class Routes {
     }
 
     /** What the path led to. */
-    record Match(@Nullable Route route, Map<String, String> parameters, List<String> allowed) {}
+    record Match(@Nullable Route route, Map<String, String> parameters, List<String> allowedMethods) {}
 
     /** One path with its method; {@code isQuick} if its handler never waits, and a {@code token} if it needs one. */
     record Route(
@@ -176,24 +177,24 @@ public final class Routes {
             Handler handler,
             @Nullable EventStream stream,
             boolean isQuick,
-            @Nullable Token token) {
+            @Nullable WebToken token) {
         /** Whether it is for those who watch the node, and not for browsers. */
         boolean isProbe() {
             return isQuick && stream == null;
         }
 
-        Optional<Map<String, String>> parameters(List<String> actual) {
-            if (actual.size() != segments.size()) {
+        Optional<Map<String, String>> matchSegments(List<String> requestSegments) {
+            if (requestSegments.size() != segments.size()) {
                 return Optional.empty();
             }
             Map<String, String> found = new TreeMap<>();
-            for (int i = 0; i < actual.size(); i++) {
-                String wanted = segments.get(i);
-                if (wanted.startsWith("{")
-                        && wanted.endsWith("}")
-                        && !actual.get(i).isEmpty()) {
-                    found.put(wanted.substring(1, wanted.length() - 1), actual.get(i));
-                } else if (!wanted.equals(actual.get(i))) {
+            for (int i = 0; i < requestSegments.size(); i++) {
+                String pattern = segments.get(i);
+                if (pattern.startsWith("{")
+                        && pattern.endsWith("}")
+                        && !requestSegments.get(i).isEmpty()) {
+                    found.put(pattern.substring(1, pattern.length() - 1), requestSegments.get(i));
+                } else if (!pattern.equals(requestSegments.get(i))) {
                     return Optional.empty();
                 }
             }

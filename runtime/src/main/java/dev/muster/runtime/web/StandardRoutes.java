@@ -1,6 +1,6 @@
 package dev.muster.runtime.web;
 
-import dev.muster.membership.downing.DecisionText;
+import dev.muster.membership.downing.DecisionLogFormat;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.health.PrometheusText;
 import dev.muster.runtime.health.Readiness;
@@ -16,26 +16,26 @@ public final class StandardRoutes {
 
     /** Adds the paths; they come first, so that no route of the user hides them. */
     public void addTo(Routes routes) {
-        routes.quick("/live", request -> live());
-        routes.quick("/ready", request -> ready());
-        routes.quick("/decisions", request -> WebResponse.of(200, "text/plain", decisions()));
+        routes.quick("/live", request -> livenessResponse());
+        routes.quick("/ready", request -> readinessResponse());
+        routes.quick("/decisions", request -> WebResponse.of(200, "text/plain", formatDecisions()));
         routes.quick(
                 "/metrics",
                 request -> WebResponse.of(200, "text/plain; version=0.0.4", PrometheusText.of(node.metrics())));
     }
 
-    private WebResponse live() {
+    private WebResponse livenessResponse() {
         return node.system().whenTerminated().isCompleted()
                 ? WebResponse.problem(503, "the actor system has stopped; restart the process")
                 : WebResponse.json("{\"status\":\"live\"}");
     }
 
-    private WebResponse ready() {
+    private WebResponse readinessResponse() {
         List<Readiness.Fault> faults = node.readiness().faults();
         if (faults.isEmpty()) {
             return WebResponse.json("{\"status\":\"ready\",\"failing\":[]}");
         }
-        String document = Json.object(json -> {
+        String document = Json.writeObject(json -> {
             json.writeStringField("status", "not ready");
             json.writeArrayFieldStart("failing");
             for (Readiness.Fault fault : faults) {
@@ -50,11 +50,12 @@ public final class StandardRoutes {
     }
 
     /** Whom this node has downed, in lines that {@code muster sbr replay} reads. */
-    private String decisions() {
+    private String formatDecisions() {
         StringBuilder lines = new StringBuilder();
         node.membership()
                 .decisions()
-                .forEach(decision -> lines.append(DecisionText.write(decision)).append('\n'));
+                .forEach(decision ->
+                        lines.append(DecisionLogFormat.format(decision)).append('\n'));
         return lines.toString();
     }
 }

@@ -5,14 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Lets a security filter in front of the pages check a request for the node's token, by the same rule as the pages. Thread safe. */
 public final class TokenVerifier {
-    private final Token token;
+    private final WebToken token;
 
-    public TokenVerifier(Token token) {
+    public TokenVerifier(WebToken token) {
         this.token = token;
     }
 
     /** Returns whether an {@code Authorization} header has the token. Always false if the node has no token, or its file is unusable. */
     public boolean accepts(@Nullable String authorization) {
-        return token.refusal(Optional.ofNullable(authorization)).isEmpty();
+        return token.findRejection(Optional.ofNullable(authorization)).isEmpty();
     }
 }

@@ -40,15 +40,15 @@ final class Utf8 {
         }
         StringBuilder text = new StringBuilder(raw.length());
         ByteBuffer escaped = ByteBuffer.allocate(raw.length() / 3);
-        int at = 0;
-        while (at < raw.length()) {
-            if (raw.charAt(at) != '%') {
-                text.append(raw.charAt(at++));
+        int index = 0;
+        while (index < raw.length()) {
+            if (raw.charAt(index) != '%') {
+                text.append(raw.charAt(index++));
                 continue;
             }
             escaped.clear();
-            for (; at < raw.length() && raw.charAt(at) == '%'; at += 3) {
-                escaped.put(escapedByte(raw, at, part));
+            for (; index < raw.length() && raw.charAt(index) == '%'; index += 3) {
+                escaped.put(parseEscapedByte(raw, index, part));
             }
             text.append(decode(escaped.flip(), part));
         }
@@ -68,13 +68,13 @@ final class Utf8 {
         return text.toString();
     }
 
-    private static byte escapedByte(String raw, int percentAt, String part) {
-        if (percentAt + 2 >= raw.length()
-                || !HexFormat.isHexDigit(raw.charAt(percentAt + 1))
-                || !HexFormat.isHexDigit(raw.charAt(percentAt + 2))) {
+    private static byte parseEscapedByte(String raw, int percentIndex, String part) {
+        if (percentIndex + 2 >= raw.length()
+                || !HexFormat.isHexDigit(raw.charAt(percentIndex + 1))
+                || !HexFormat.isHexDigit(raw.charAt(percentIndex + 2))) {
             throw new IllegalArgumentException(
                     "the " + part + " has a % that is not followed by two hex digits; write a percent sign as %25");
         }
-        return (byte) HexFormat.fromHexDigits(raw, percentAt + 1, percentAt + 3);
+        return (byte) HexFormat.fromHexDigits(raw, percentIndex + 1, percentIndex + 3);
     }
 }

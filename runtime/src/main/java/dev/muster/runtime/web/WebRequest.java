@@ -31,7 +31,7 @@ public record WebRequest(
         String value = parameters.get(name);
         if (value == null) {
             throw new IllegalStateException("the route of " + path + " has no segment {" + name
-                    + "}; what stands behind a ? is read with query(\"" + name + "\")");
+                    + "}; to read a query parameter, use query(\"" + name + "\")");
         }
         return value;
     }
@@ -49,13 +49,13 @@ public record WebRequest(
                 int equals = pair.indexOf('=');
                 String name = equals < 0 ? pair : pair.substring(0, equals);
                 String value = equals < 0 ? "" : pair.substring(equals + 1);
-                values.put(decode(name), decode(value));
+                values.put(decodeQueryComponent(name), decodeQueryComponent(value));
             }
         }
         return values;
     }
 
-    private static String decode(String text) {
+    private static String decodeQueryComponent(String text) {
         return Utf8.unescape(text.replace('+', ' '), "query");
     }
 }

@@ -33,8 +33,8 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
         }
         Objects.requireNonNull(body, "body");
         Map<String, String> checked = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        checked.put(CONTENT_TYPE, headerValue(CONTENT_TYPE, contentType));
-        headers.forEach((name, value) -> checked.put(headerName(name), headerValue(name, value)));
+        checked.put(CONTENT_TYPE, encodeHeaderValue(CONTENT_TYPE, contentType));
+        headers.forEach((name, value) -> checked.put(requireValidHeaderName(name), encodeHeaderValue(name, value)));
         contentType = Objects.requireNonNull(checked.remove(CONTENT_TYPE));
         headers = Collections.unmodifiableMap(checked);
     }
@@ -61,9 +61,9 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
 
     /** A problem document (RFC 9457) with {@code detail} as its sentence. */
     public static WebResponse problem(int status, String detail) {
-        String document = Json.object(json -> {
+        String document = Json.writeObject(json -> {
             json.writeNumberField("status", status);
-            json.writeStringField("title", title(status));
+            json.writeStringField("title", reasonPhrase(status));
             json.writeStringField("detail", detail);
         });
         return of(status, "application/problem+json", document);
@@ -80,13 +80,13 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
      *     the value contains a control character such as a line break
      */
     public WebResponse with(String name, String value) {
-        Map<String, String> more = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        more.putAll(headers);
-        more.put(name, value);
-        return new WebResponse(status, contentType, body, more);
+        Map<String, String> newHeaders = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        newHeaders.putAll(headers);
+        newHeaders.put(name, value);
+        return new WebResponse(status, contentType, body, newHeaders);
     }
 
-    private static String headerName(String name) {
+    private static String requireValidHeaderName(String name) {
         if (!HEADER_NAME.matcher(name).matches()) {
             throw new IllegalArgumentException(
                     "a header name must consist of ASCII letters, digits and dashes, was " + Json.quote(name));
@@ -98,7 +98,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
     }
 
     /** The JDK's server writes only the low byte of each character, so U+010D U+010A would become a line break. */
-    private static String headerValue(String name, String value) {
+    private static String encodeHeaderValue(String name, String value) {
         if (value.chars().anyMatch(next -> (next < ' ' && next != '\t') || next == 0x7F)) {
             throw new IllegalArgumentException("the header " + name + " must not contain control characters");
         }
@@ -106,7 +106,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
         return isLatin1 ? value : Utf8.escapeNonAscii(value.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static String title(int status) {
+    private static String reasonPhrase(int status) {
         return switch (status) {
             case 400 -> "Bad Request";
             case 401 -> "Unauthorized";

@@ -30,12 +30,12 @@ public final class WebServer implements AutoCloseable {
     public static final int MAX_BODY_BYTES = 64 * 1024;
 
     /** How long a client may take to read an answer. */
-    static final long ANSWER_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private static final Logger log = OneLineLogger.of(WebServer.class);
-    private static final long DRAIN_SECONDS = 5;
-    private static final int THREADS = 16;
-    private static final int WAITING_REQUESTS = 256;
+    private static final Logger LOG = OneLineLogger.of(WebServer.class);
+    private static final long DRAIN_TIMEOUT_SECONDS = 5;
+    private static final int HANDLER_THREADS = 16;
+    private static final int MAX_QUEUED_REQUESTS = 256;
 
     /** A connection for which there is no room is tried again by its client only after a second. */
     private static final int BACKLOG = 1024;
@@ -43,12 +43,12 @@ public final class WebServer implements AutoCloseable {
     private final HttpServer server;
     private final Routes routes;
     private final HostPolicy policy;
-    private final RequestReaders readers = new RequestReaders(Pages.daemon("muster-web"));
-    private final ThreadPoolExecutor handlers = handlers();
+    private final RequestReaderPool readers = new RequestReaderPool(Pages.daemonThreadFactory("muster-web"));
+    private final ThreadPoolExecutor handlers = newHandlerPool();
     private final Pages pages;
 
     /** The threads that write an answer, and since when. */
-    private final Map<Thread, Long> writers = new ConcurrentHashMap<>();
+    private final Map<Thread, Long> writeStartNanosByThread = new ConcurrentHashMap<>();
 
     private WebServer(HttpServer server, HostPolicy policy, Routes routes) {
         this.server = server;
@@ -57,14 +57,14 @@ public final class WebServer implements AutoCloseable {
         this.pages = new Pages(routes);
     }
 
-    private static ThreadPoolExecutor handlers() {
+    private static ThreadPoolExecutor newHandlerPool() {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                THREADS,
-                THREADS,
+                HANDLER_THREADS,
+                HANDLER_THREADS,
                 10,
                 TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(WAITING_REQUESTS),
-                Pages.daemon("muster-web-handler"));
+                new ArrayBlockingQueue<>(MAX_QUEUED_REQUESTS),
+                Pages.daemonThreadFactory("muster-web-handler"));
         threads.allowCoreThreadTimeOut(true);
         return threads;
     }
@@ -82,22 +82,22 @@ public final class WebServer implements AutoCloseable {
         HttpServer server = HttpServer.create(new InetSocketAddress(host, port), BACKLOG);
         WebServer web = new WebServer(server, HostPolicy.of(host, names), routes);
         server.setExecutor(web.readers);
-        server.createContext("/", web::serve);
-        web.pages.tick(() -> web.cutOffStalled(System.nanoTime()));
+        server.createContext("/", web::handleExchange);
+        web.pages.scheduleOnTick(() -> web.disconnectStalledClients(System.nanoTime()));
         server.start();
         return web;
     }
 
     /** Where the server listens. */
     public URI address() {
-        return URI.create(
-                "http://" + policy.host().inUri() + ":" + server.getAddress().getPort());
+        return URI.create("http://" + policy.host().toUriHost() + ":"
+                + server.getAddress().getPort());
     }
 
     /** Refuses new requests but the quick ones, and gives those that have begun five seconds to finish. */
     public void drain() throws InterruptedException {
         handlers.shutdown();
-        handlers.awaitTermination(DRAIN_SECONDS, TimeUnit.SECONDS);
+        handlers.awaitTermination(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Stops listening and ends every event stream; returns within about a second. */
@@ -110,10 +110,10 @@ public final class WebServer implements AutoCloseable {
     }
 
     /** An interrupt closes the channel that a thread writes to; closing the exchange would itself wait for the write. */
-    void cutOffStalled(long nowNanos) {
-        readers.cutOffSlow(nowNanos);
-        writers.forEach((writer, sinceNanos) -> {
-            if (nowNanos - sinceNanos > ANSWER_LIMIT_NANOS) {
+    void disconnectStalledClients(long nowNanos) {
+        readers.interruptOverdueReaders(nowNanos);
+        writeStartNanosByThread.forEach((writer, sinceNanos) -> {
+            if (nowNanos - sinceNanos > RESPONSE_TIMEOUT_NANOS) {
                 writer.interrupt();
             }
         });
@@ -124,37 +124,37 @@ public final class WebServer implements AutoCloseable {
      * it keeps the connection's buffers forever. So the thread stays here until the response has ended, even if another
      * thread writes it. The limits on handlers and event streams bound the number of such threads.
      */
-    private void serve(HttpExchange exchange) throws IOException {
+    private void handleExchange(HttpExchange exchange) throws IOException {
         try {
-            answer(exchange);
+            readAndDispatch(exchange);
         } catch (RuntimeException | Error e) {
-            log.warn("cannot answer a request", e);
-            throw new IOException("cannot answer a request", e);
+            LOG.warn("Failed to serve an HTTP request", e);
+            throw new IOException("failed to serve an HTTP request", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the server is closing", e);
         }
     }
 
-    private void answer(HttpExchange exchange) throws IOException, InterruptedException {
+    private void readAndDispatch(HttpExchange exchange) throws IOException, InterruptedException {
         JdkExchange adapter = new JdkExchange(exchange);
-        Call call = new Call(adapter, routes, policy.contentSecurityPolicy(), policy.names());
-        WebResponse refusal = refusal(exchange, call);
-        if (refusal != null) {
-            call.refuse(refusal);
+        HttpCall call = new HttpCall(adapter, routes, policy.contentSecurityPolicy(), policy.names());
+        WebResponse rejection = checkHostHeader(exchange, call);
+        if (rejection != null) {
+            call.reject(rejection);
             return;
         }
-        if (!call.read()) {
+        if (!call.readRequest()) {
             return;
         }
-        readers.hasRead();
+        readers.markRequestRead();
         Executor executor = call.isQuick() ? Runnable::run : handlers;
         CountDownLatch ended = new CountDownLatch(1);
         try {
-            executor.execute(() -> answer(call, ended));
+            executor.execute(() -> runHandler(call, ended));
         } catch (RejectedExecutionException e) {
-            String why = handlers.isShutdown() ? "the node is closing" : "too many requests wait already";
-            call.send(WebResponse.problem(503, why).with("Retry-After", "5"));
+            String reason = handlers.isShutdown() ? "the node is closing" : "too many requests are already waiting";
+            call.send(WebResponse.problem(503, reason).with("Retry-After", "5"));
             return;
         }
         readers.awaitResponse(ended);
@@ -163,22 +163,22 @@ public final class WebServer implements AutoCloseable {
         }
     }
 
-    private void answer(Call call, CountDownLatch ended) {
+    private void runHandler(HttpCall call, CountDownLatch ended) {
         try {
-            Object unused = call.answer(() -> writers.put(Thread.currentThread(), System.nanoTime()))
+            Object unused = call.respond(() -> writeStartNanosByThread.put(Thread.currentThread(), System.nanoTime()))
                     .whenComplete((done, failure) -> ended.countDown());
         } catch (IOException e) {
-            log.debug("a client went away: [{}]", e.toString());
+            LOG.debug("An HTTP client disconnected: [{}]", e.toString());
             ended.countDown();
         } catch (Throwable e) {
             ended.countDown();
-            log.warn("cannot answer a request", e);
+            LOG.warn("Failed to serve an HTTP request", e);
         } finally {
-            writers.remove(Thread.currentThread());
+            writeStartNanosByThread.remove(Thread.currentThread());
         }
     }
 
-    private @Nullable WebResponse refusal(HttpExchange exchange, Call call) {
+    private @Nullable WebResponse checkHostHeader(HttpExchange exchange, HttpCall call) {
         String host = exchange.getRequestHeaders().getFirst("Host");
         if (host == null || host.isBlank()) {
             // Load balancers ask so whether a node is ready; a browser, which a foreign page could use, always names a
@@ -190,6 +190,7 @@ public final class WebServer implements AutoCloseable {
                 ? null
                 : WebResponse.problem(
                         403,
-                        "this node is not known by that name; ask by its address, or add the name to muster.web-names");
+                        "this node does not accept that host name; use its address, or add the name "
+                                + "to muster.web-names");
     }
 }

@@ -52,7 +52,7 @@ class AdminRoutesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"members", "status", "shards", "shards?type=Tally", "decisions", "journal"})
-    void counts_need_no_token_and_name_no_entity(String path) throws Exception {
+    void counts_need_no_token_and_contain_no_entity_ids(String path) throws Exception {
         HttpResponse<String> answer = ask("GET", path, "none");
 
         assertThat(answer.statusCode()).isEqualTo(200);
@@ -82,21 +82,21 @@ class AdminRoutesTest {
             GET  | entity?type=Tally&id=a&events=-1  | 400 | events must be between 0 and 1000, was -1
             GET  | entity?type=Tally&id=a            | 404 | nothing is stored for Tally [a]
             GET  | events?type=Notepad               | 400 | Notepad stores no events
-            GET  | events?type=Tally&after=x         | 400 | is no offset
+            GET  | events?type=Tally&after=x         | 400 | is not a valid offset
             GET  | hot?limit=129                     | 400 | limit must be between 0 and 128
             POST | log?level=loud                    | 400 | level must be one of TRACE
-            POST | log?level=inherit                 | 400 | the root logger has none to inherit from
-            POST | drain?member=nobody               | 400 | [nobody] must name one of the members
+            POST | log?level=inherit                 | 400 | the root logger has no parent to inherit from
+            POST | drain?member=nobody               | 400 | [nobody] must match exactly one of the members
             POST | drain?member=127.0.0.1            | 409 | no other member is up
-            GET  | drain?member=127.0.0.1&force=true | 405 | only to POST
+            GET  | drain?member=127.0.0.1&force=true | 405 | supports only POST
             """)
-    void what_cannot_be_done_is_refused_with_a_sentence(String method, String path, int status, String sentence)
+    void an_impossible_request_is_rejected_with_an_explanation(String method, String path, int status, String sentence)
             throws Exception {
         HttpResponse<String> answer = ask(method, path, TOKEN);
 
         assertThat(answer.body()).contains(sentence);
         assertThat(answer.statusCode()).isEqualTo(status);
-        assertThat(Drain.of(node.system()).isAsked()).isFalse();
+        assertThat(NodeDrain.of(node.system()).isRequested()).isFalse();
     }
 
     private static HttpResponse<String> ask(String method, String path, String token) throws Exception {

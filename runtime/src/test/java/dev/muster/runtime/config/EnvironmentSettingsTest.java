@@ -123,7 +123,7 @@ class EnvironmentSettingsTest {
     }
 
     private Config merge(String application, Map<String, String> environment) {
-        return SettingsReader.ofClassPath()
+        return SettingsReader.fromClassPath()
                 .merge(builder, ConfigFactory.parseString(application), environment, warnings::add);
     }
 }

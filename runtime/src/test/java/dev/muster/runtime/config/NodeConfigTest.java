@@ -32,14 +32,14 @@ class NodeConfigTest {
     @ParameterizedTest
     @EnumSource(Profile.class)
     void every_tuned_key_is_one_that_pekko_reads(Profile profile) {
-        assertThat(NodeConfig.tuned(profile.timings()).keySet())
+        assertThat(NodeConfig.tunedDefaults(profile.timings()).keySet())
                 .map(key ->
                         key.replaceFirst("(\\.phases\\..*)\\.timeout$", "$1")) // each phase of a shutdown may have one
                 .allMatch(REFERENCE::hasPathOrNull);
     }
 
     @Test
-    void the_profile_reaches_pekko_and_a_file_may_fine_tune_it() {
+    void the_profile_sets_pekko_timings_and_a_file_can_override_them() {
         Config config = configOf("muster.profile = lan", "pekko.cluster.gossip-interval = 7 s");
 
         assertThat(config.getDuration("pekko.cluster.seed-node-timeout"))
@@ -48,7 +48,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void who_names_loggers_gets_those_and_all_that_pekko_says() {
+    void configured_loggers_replace_the_filter_for_pekko_messages() {
         assertThat(configOf("", "").getStringList("pekko.loggers")).containsExactly(PekkoLog.class.getName());
 
         Config own = configOf("", "pekko.loggers = [shop.Log]");
@@ -58,7 +58,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void a_file_may_take_parts_of_it_from_elsewhere() {
+    void application_conf_can_use_substitutions_from_other_sources() {
         String shared = "shared { loglevel = DEBUG, loggers = [shop.Log] }\n";
 
         Config whole = configOf("", shared + "pekko = ${shared}");
@@ -75,7 +75,7 @@ class NodeConfigTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"local", "lan"})
-    void the_profile_counts_for_failure_detection_and_downing_alike(String profile) {
+    void the_profile_applies_to_both_failure_detection_and_downing(String profile) {
         Config config = configOf("muster.profile = " + profile, "");
 
         assertThat(config.getString("muster.swim.profile")).isEqualTo(profile);
@@ -95,7 +95,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void however_a_profile_is_written_nodes_that_have_it_may_join_each_other() {
+    void nodes_with_different_spellings_of_one_profile_can_join_each_other() {
         Config here = configOf("muster.profile = lan", "");
         Config there = configOf("", "", Map.of("MUSTER_PROFILE", "LAN"));
 
@@ -103,7 +103,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void who_joins_is_not_told_passwords() {
+    void passwords_are_not_sent_to_a_joining_node() {
         Config asked =
                 ConfigFactory.parseString("muster { shards = 1, tls.password = x }, javax.net.ssl.keyStorePassword = x,"
                         + " datastax-java-driver.advanced.auth-provider.password = x");
@@ -115,7 +115,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void what_muster_depends_on_cannot_be_switched_off_by_a_file() {
+    void a_file_cannot_override_settings_that_muster_depends_on() {
         Config config = configOf(
                 "muster.profile = local",
                 "pekko.actor.allow-java-serialization = on, pekko.cluster.downing-provider-class = \"\","
@@ -138,7 +138,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void weight_and_zone_reach_the_other_members_as_roles_beside_those_that_were_set() {
+    void weight_and_zone_are_published_in_addition_to_the_configured_roles() {
         Config config = configOf("muster { roles = [web], weight = 3, zone = eu-1a }", "pekko.cluster.roles = [other]");
 
         assertThat(config.getStringList("pekko.cluster.roles"))
@@ -147,7 +147,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void the_types_that_a_node_hosts_reach_the_other_members_beside_its_other_roles() {
+    void hosted_entity_types_are_published_as_additional_roles() {
         Config config = NodeConfig.withTypes(
                 configOf("muster { roles = [web], weight = 3 }", ""), List.of(EntityType.of(Tally.class, Tally::new)));
 
@@ -156,14 +156,14 @@ class NodeConfigTest {
     }
 
     @Test
-    void how_large_a_message_a_node_takes_reaches_the_other_members() {
+    void the_message_size_limit_is_published_to_other_members() {
         assertThat(configOf("", "").getStringList("pekko.cluster.roles")).contains("muster:takes:16777216");
         assertThat(configOf("", "", Map.of("MUSTER_LARGEST_MESSAGE", "1 MiB")).getStringList("pekko.cluster.roles"))
                 .contains("muster:takes:1048576");
     }
 
     @Test
-    void an_address_to_listen_at_is_not_the_one_to_be_known_by() {
+    void the_bind_address_can_differ_from_the_advertised_address() {
         Config config = configOf(
                 "muster { host = 127.0.0.2, port = 7001, bind-host = 127.0.0.3, bind-port = 7002 }",
                 "pekko.remote.artery.advanced.tcp.outbound-client-hostname = 127.0.0.2");
@@ -177,16 +177,16 @@ class NodeConfigTest {
     }
 
     @Test
-    void pekko_refuses_a_join_over_another_journal() {
-        Config here = NodeConfig.withJournal(configOf("", ""), new Hello.Journal("aa", "/one"));
-        Config there = NodeConfig.withJournal(configOf("", ""), new Hello.Journal("bb", "/two"));
+    void the_join_check_rejects_a_node_with_another_journal() {
+        Config here = NodeConfig.withJournal(configOf("", ""), new Hello.JournalIdentity("aa", "/one"));
+        Config there = NodeConfig.withJournal(configOf("", ""), new Hello.JournalIdentity("bb", "/two"));
 
         assertThat(new JoinCheck().check(here, here)).isEqualTo(Valid$.MODULE$);
         assertThat(new JoinCheck().check(there, here)).isInstanceOf(Invalid.class);
     }
 
     @Test
-    void timings_that_contradict_each_other_are_refused() {
+    void inconsistent_timings_are_rejected() {
         Duration second = Duration.ofSeconds(1);
         Duration brief = Duration.ofMillis(100);
 
@@ -201,9 +201,9 @@ class NodeConfigTest {
 
     private static Config configOf(String builder, String file, Map<String, String> environment) {
         Config application = ConfigFactory.parseString(file);
-        Config merged = SettingsReader.ofClassPath()
+        Config merged = SettingsReader.fromClassPath()
                 .merge(ConfigFactory.parseString("muster.cluster-name = demo\n" + builder), application, environment);
         NodeSettings settings = SettingsReader.read(merged, null);
-        return NodeConfig.of(settings, merged, application, ProtocolTable.of(List.of()));
+        return NodeConfig.build(settings, merged, application, ProtocolTable.of(List.of()));
     }
 }

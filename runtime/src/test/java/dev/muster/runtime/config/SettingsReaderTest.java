@@ -20,10 +20,10 @@ class SettingsReaderTest {
     private static final Config NOTHING = ConfigFactory.empty();
     private static final Config NAME = ConfigFactory.parseString("muster.cluster-name = demo");
 
-    private final SettingsReader reader = SettingsReader.ofClassPath();
+    private final SettingsReader reader = SettingsReader.fromClassPath();
 
     @Test
-    void the_defaults_are_those_of_the_documentation() {
+    void the_defaults_match_the_documentation() {
         NodeSettings settings = SettingsReader.read(reader.merge(NAME, NOTHING, Map.of()), null);
 
         assertThat(settings)
@@ -57,7 +57,7 @@ class SettingsReaderTest {
 
     @ParameterizedTest
     @CsvSource({"MUSTER_DURABLEKEYS", "MUSTER_DURABLE_KEYS_0"})
-    void a_variable_as_spring_boot_spells_it_is_refused_unless_the_builder_sets_its_key(String name) {
+    void a_variable_in_spring_boot_spelling_is_rejected_unless_the_builder_sets_its_key(String name) {
         Config builder = ConfigFactory.parseString("muster.durable-keys = [a]");
         Map<String, String> environment = Map.of(name, "a");
 
@@ -65,7 +65,7 @@ class SettingsReaderTest {
                 .containsExactly("a");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> reader.merge(NAME, NOTHING, environment))
-                .withMessageContaining(name + " sets nothing");
+                .withMessageContaining(name + "  matches no setting");
     }
 
     @ParameterizedTest(name = "{0} => listens at {1}:{2}")
@@ -78,7 +78,7 @@ class SettingsReaderTest {
                 "muster { bind-host = 127.0.0.3, bind-port = 0 } | 127.0.0.3 | 0",
                 "muster { bind-host = 0.0.0.0, port = 7, insecure = true } | 0.0.0.0 | 7"
             })
-    void a_node_listens_where_it_is_known_unless_told_otherwise(String line, String host, int port) {
+    void the_bind_address_defaults_to_the_advertised_address(String line, String host, int port) {
         Config merged = reader.merge(ConfigFactory.parseString(line).withFallback(NAME), NOTHING, Map.of());
 
         NodeSettings.Address address =
@@ -109,7 +109,7 @@ class SettingsReaderTest {
     }
 
     @Test
-    void a_seed_that_no_node_can_have_as_its_name_is_passed_over_beside_others() {
+    void a_seed_with_an_invalid_host_name_is_skipped_if_another_seed_is_valid() {
         Config mixed = ConfigFactory.parseString("muster.seeds = [\"app_1:7355\", \"127.0.0.1:7356\"]");
         Config alone = ConfigFactory.parseString("muster.seeds = [\"app_1:7355\"]");
 
@@ -139,10 +139,10 @@ class SettingsReaderTest {
                 "muster.once.most = 0 | muster.once.most must be from 1 to 1000000, was 0",
                 "muster.weight = 101 | muster.weight must be between 1 and 100, was 101",
                 "muster.zone = a b | muster.zone must be at most 64 letters, digits, dots, dashes or underscores, was 'a b'",
-                "muster.roles = [muster-weight-2] | muster.roles must not say a weight or a zone, which muster.weight and"
-                        + " muster.zone do, was 'muster-weight-2'",
-                "muster.roles = [muster-zone-a] | muster.roles must not say a weight or a zone, which muster.weight and"
-                        + " muster.zone do, was 'muster-zone-a'",
+                "muster.roles = [muster-weight-2] | muster.roles must not contain a weight or a zone "
+                        + "(set muster.weight or muster.zone instead), was 'muster-weight-2'",
+                "muster.roles = [muster-zone-a] | muster.roles must not contain a weight or a zone "
+                        + "(set muster.weight or muster.zone instead), was 'muster-zone-a'",
                 "muster.join-timeout = 10 ms | muster.join-timeout must be between 1 s and 10 min, was 10 ms",
                 "muster.profile = wan | muster.profile must be local or lan, was wan",
                 "muster.store = oracle | muster.store must be sqlite or cassandra, was oracle",
@@ -171,22 +171,24 @@ class SettingsReaderTest {
                         + " configured (muster.tls.key-store) or muster.insecure is true, was 10.0.0.5",
                 "muster.bind-host = a b | muster.bind-host must be a host name or address, was 'a b'",
                 "muster.bind-port = 65536 | muster.bind-port must be between -1 and 65535, was 65536",
-                "muster { port = 7, bind-port = 0 } | muster.bind-port must be -1 or between 1 and 65535 unless muster.port"
-                        + " is 0, as nobody could know a free one, was 0",
-                "muster.web-host = 0.0.0.0 | muster.web-host must be a loopback address unless muster.web-insecure is true,"
-                        + " as the pages are neither encrypted nor protected, was 0.0.0.0",
+                "muster { port = 7, bind-port = 0 } | muster.bind-port must be -1 or between 1 and "
+                        + "65535 unless muster.port is 0, because other nodes cannot reach a random port, was 0",
+                "muster.web-host = 0.0.0.0 | muster.web-host must be a loopback address unless "
+                        + "muster.web-insecure is true, because the web server has no TLS and most routes need "
+                        + "no token, was 0.0.0.0",
                 "muster.host = 127.evil.example | muster.host must be a loopback address unless TLS is configured"
                         + " (muster.tls.key-store) or muster.insecure is true, was 127.evil.example",
                 "muster.web-host = 127.1 | muster.web-host must be a loopback address unless muster.web-insecure is true,"
-                        + " as the pages are neither encrypted nor protected, was 127.1",
+                        + " because the web server has no TLS and most routes need no token, was 127.1",
                 "muster { web-host = 10.0.0.5, insecure = true } | muster.web-host must be a loopback address unless"
-                        + " muster.web-insecure is true, as the pages are neither encrypted nor protected, was 10.0.0.5",
+                        + " muster.web-insecure is true, because the web server has no TLS and most routes need no token, was 10.0.0.5",
                 "muster { host = 10.0.0.5, web-host = 10.0.0.5, web-insecure = true } | muster.host must be a loopback address"
                         + " unless TLS is configured (muster.tls.key-store) or muster.insecure is true, was 10.0.0.5",
                 "muster.web-names = [\"a/b\"] | muster.web-names must be a host name or address, was 'a/b'",
                 "muster.web-host = a b | muster.web-host must be a host name or address, was 'a b'",
-                "muster.persistence.sqlite.file = a.db | muster.persistence.sqlite.file cannot be set for a node, as its"
-                        + " journal is journal.db in the folder muster.data; set that one, was a.db",
+                "muster.persistence.sqlite.file = a.db | muster.persistence.sqlite.file cannot be "
+                        + "set for a node, whose journal is always journal.db in the directory muster.data; "
+                        + "set muster.data instead, was a.db",
                 "muster.tls.key-store = a | muster.tls.key-store and muster.tls.trust-store must be set together,"
                         + " were 'a' and ''"
             })
@@ -212,21 +214,21 @@ class SettingsReaderTest {
         "muster.tls.keystore, muster.tls.key-store",
         "muster.webport, muster.web-port"
     })
-    void an_unknown_key_is_refused_with_the_nearest_known_one(String key, String nearest) {
+    void an_unknown_key_is_rejected_with_the_closest_match(String key, String nearest) {
         assertThatThrownBy(() -> reader.merge(NAME, ConfigFactory.parseString(key + " = 1"), Map.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("the setting " + key + " does not exist; did you mean " + nearest + "?");
     }
 
     @Test
-    void an_unknown_variable_is_refused_with_the_nearest_known_one() {
+    void an_unknown_variable_is_rejected_with_the_closest_match() {
         assertThatThrownBy(() -> reader.merge(NAME, NOTHING, Map.of("MUSTER_SEED", "127.0.0.1:1")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("the environment variable MUSTER_SEED sets nothing; did you mean MUSTER_SEEDS?");
+                .hasMessage("the environment variable MUSTER_SEED matches no setting; did you mean MUSTER_SEEDS?");
     }
 
     @Test
-    void what_kubernetes_says_of_services_called_muster_sets_nothing() {
+    void kubernetes_variables_for_a_service_named_muster_are_ignored() {
         Config merged = reader.merge(
                 NAME,
                 NOTHING,
@@ -247,11 +249,11 @@ class SettingsReaderTest {
 
     @ParameterizedTest(name = "file {0}, environment {1} => {2}")
     @CsvSource({"true, , true", "on, , true", ", true, true", "false, true, false", "perhaps, , false", ", , false"})
-    void the_stack_trace_is_asked_for_like_any_other_setting(String file, String environment, boolean expected) {
+    void the_stacktrace_setting_is_read_like_any_other_setting(String file, String environment, boolean expected) {
         Config application = file == null ? NOTHING : ConfigFactory.parseString("muster.stacktrace = " + file);
         Map<String, String> variables = environment == null ? Map.of() : Map.of("MUSTER_STACKTRACE", environment);
 
-        assertThat(SettingsReader.wantsStacktrace(application, variables)).isEqualTo(expected);
+        assertThat(SettingsReader.isStacktraceEnabled(application, variables)).isEqualTo(expected);
     }
 
     private static Config port(Integer port) {

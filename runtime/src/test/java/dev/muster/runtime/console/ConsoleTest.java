@@ -65,7 +65,7 @@ class ConsoleTest {
     }
 
     @Test
-    void the_page_has_less_than_100_kB_and_needs_nothing_but_its_own_files_by_relative_addresses() throws Exception {
+    void the_page_is_below_100_kB_and_loads_only_its_own_files_by_relative_urls() throws Exception {
         URI root = start().webAddress();
 
         for (URI page : List.of(root.resolve("/console"), root.resolve("/console/"))) {
@@ -90,7 +90,7 @@ class ConsoleTest {
 
     @Test
     @Timeout(300)
-    void user_data_is_told_only_to_who_has_the_token_and_only_while_it_is_the_nodes() throws Exception {
+    void user_data_is_sent_only_while_the_client_has_the_current_token() throws Exception {
         Node node = start();
         var unused = node.presence("secret-topic").join("secret-key", Map.of("secret-name", "secret-value"));
         node.timeline().record("member", "secret-event");
@@ -130,7 +130,7 @@ class ConsoleTest {
 
     @Test
     @Tag("slow")
-    void a_hand_off_is_shown_with_whom_it_waits_for_and_a_node_knows_owners_that_it_never_sent_to() throws Exception {
+    void shows_the_members_that_a_hand_off_awaits_and_the_owners_of_unused_shards() throws Exception {
         Node first = start();
         knockInEachShard(first);
         Node second = start(address(first));

@@ -3,7 +3,7 @@ package dev.muster.runtime.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.MembershipEvent;
-import dev.muster.runtime.admin.Views;
+import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.timeline.Event;
 import java.time.Instant;
 import java.util.List;
@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PartsTest {
     @Test
-    void of_a_thousand_members_this_node_and_those_in_trouble_are_listed() {
-        List<Views.MemberRow> members = IntStream.range(0, 1000)
-                .mapToObj(number -> new Views.MemberRow(
+    void lists_this_node_and_the_unhealthy_ones_out_of_a_thousand_members() {
+        List<AdminViews.MemberRow> members = IntStream.range(0, 1000)
+                .mapToObj(number -> new AdminViews.MemberRow(
                         "n" + number,
                         "1",
                         "up",
@@ -32,22 +32,24 @@ class PartsTest {
                         1.0))
                 .toList();
 
-        assertThat(ClusterPart.listed(members))
-                .hasSize(ClusterPart.MOST_MEMBERS)
-                .extracting(Views.MemberRow::address)
+        assertThat(ClusterSection.selectMembersToShow(members))
+                .hasSize(ClusterSection.MAX_MEMBERS)
+                .extracting(AdminViews.MemberRow::address)
                 .startsWith("n700", "n800", "n999", "n0");
     }
 
     @Test
-    void of_many_owners_the_largest_are_listed_and_the_others_summed() {
+    void lists_the_largest_shard_owners_and_sums_up_the_others() {
         SortedMap<String, Integer> owners = new TreeMap<>();
         IntStream.range(0, 10).forEach(number -> owners.put("n" + number, number));
 
-        ShardsPart.Type type = ShardsPart.type("Cart", owners);
+        ShardsSection.TypeOwnership typeOwnership = ShardsSection.summarizeType("Cart", owners);
 
-        assertThat(type.owners()).extracting(ShardsPart.Owner::shards).containsExactly(4, 5, 6, 7, 8, 9);
-        assertThat(type.otherOwners()).isEqualTo(3);
-        assertThat(type.otherShards()).isEqualTo(6);
+        assertThat(typeOwnership.owners())
+                .extracting(ShardsSection.Owner::shards)
+                .containsExactly(4, 5, 6, 7, 8, 9);
+        assertThat(typeOwnership.otherOwners()).isEqualTo(3);
+        assertThat(typeOwnership.otherShards()).isEqualTo(6);
     }
 
     @ParameterizedTest
@@ -63,7 +65,7 @@ class PartsTest {
                 "login   | 10.0.0.5:7355 joined                          | 0",
                 "shard   | ann has a shard                               | 0"
             })
-    void without_the_token_only_the_nodes_own_events_are_shown(String kind, String text, int shown) {
+    void only_built_in_events_are_shown_without_the_token(String kind, String text, int shown) {
         RecentEvents open = withoutUserData(kind, text);
 
         assertThat(open.events()).hasSize(shown);
@@ -71,7 +73,7 @@ class PartsTest {
     }
 
     @Test
-    void every_event_of_membership_is_the_nodes_own() {
+    void every_membership_event_counts_as_built_in() {
         assertThat(MembershipEvent.class.getPermittedSubclasses()).allSatisfy(kind -> {
             String words =
                     kind.getSimpleName().replaceAll("(?<=.)(?=[A-Z])", " ").toLowerCase(Locale.ROOT);
@@ -81,12 +83,12 @@ class PartsTest {
     }
 
     @Test
-    void a_long_text_is_clipped_between_characters() {
-        String before = "x".repeat(Part.LONGEST_TEXT - 1);
+    void truncation_does_not_split_a_surrogate_pair() {
+        String before = "x".repeat(ConsoleSection.MAX_TEXT_LENGTH - 1);
 
-        assertThat(Part.clipped(before + "y")).isEqualTo(before + "y");
-        assertThat(Part.clipped(before + "yz")).isEqualTo(before + "y…");
-        assertThat(Part.clipped(before + "😀")).isEqualTo(before + "…");
+        assertThat(ConsoleSection.truncate(before + "y")).isEqualTo(before + "y");
+        assertThat(ConsoleSection.truncate(before + "yz")).isEqualTo(before + "y…");
+        assertThat(ConsoleSection.truncate(before + "😀")).isEqualTo(before + "…");
     }
 
     private static RecentEvents withoutUserData(String kind, String text) {

@@ -54,7 +54,7 @@ class ConsumerIsolationTest {
                 .consumer("index", Order.class, event -> completedFuture(keys.add(event.key())))
                 .start()) {
             addToOrders(node, 100);
-            until(() -> blocked.size() == Part.COUNT);
+            until(() -> blocked.size() == ShareId.SHARE_COUNT);
 
             add(node, "late");
 
@@ -65,7 +65,7 @@ class ConsumerIsolationTest {
     }
 
     @Test
-    void a_pause_ends_after_the_event_in_progress_and_resume_continues_with_the_next() {
+    void pause_completes_after_the_event_in_progress_and_resume_continues_with_the_next() {
         try (Node node = gatedAt(3).start()) {
             EventConsumer mails = node.consumer("mails");
             get(mails.pause());
@@ -108,7 +108,7 @@ class ConsumerIsolationTest {
 
     @Test
     @Tag("slow")
-    void a_graceful_stop_gives_up_on_an_event_at_the_stop_deadline() {
+    void a_graceful_stop_abandons_an_event_at_the_stop_deadline() {
         try (Node node = gatedAt(1).start()) {
             add(node, "o1");
             until(() -> keys.size() == 1);
@@ -140,7 +140,8 @@ class ConsumerIsolationTest {
 
             CompletionStage<Void> reset = node.consumer("doors").reset();
             assertThatIllegalStateException()
-                    .isThrownBy(() -> new DeliveryBarrier(node, "doors|Order", Duration.ofMillis(300)).await())
+                    .isThrownBy(
+                            () -> new DeliveryBarrier(node, "doors|Order", Duration.ofMillis(300)).awaitAllDelivered())
                     .withMessageContainingAll("was not reset", "Door [order-");
             assertThat(reset).isNotDone();
             isOpen.set(true);
@@ -154,13 +155,13 @@ class ConsumerIsolationTest {
     }
 
     @Test
-    void an_existing_consumer_keeps_its_offsets_and_gets_stripes_with_a_reset() {
+    void an_existing_consumer_keeps_its_offsets_and_switches_to_stripes_on_reset() {
         AtomicInteger calls = new AtomicInteger();
         try (Node node =
                 billing(calls).settings(Map.of("muster.keep-rollback", true)).start()) {
             // An earlier reset that reached only some shares.
             get(node.consumer("bills").pause());
-            for (int share = 0; share < Part.COUNT; share += 2) {
+            for (int share = 0; share < ShareId.SHARE_COUNT; share += 2) {
                 node.entity(ConsumerShare.class, "bills|Order|" + share).await(new ConsumerShare.SetBack());
             }
             get(node.consumer("bills").resume());
@@ -200,7 +201,7 @@ class ConsumerIsolationTest {
         try (Node node = builder()
                 .consumer("view", Order.class, Sql.in(database, (event, connection) -> {}))
                 .start()) {
-            until(() -> failures(node, "view").size() == Part.COUNT);
+            until(() -> failures(node, "view").size() == ShareId.SHARE_COUNT);
 
             isDown.set(false);
 
@@ -209,7 +210,7 @@ class ConsumerIsolationTest {
     }
 
     @Test
-    void whatever_user_code_throws_or_sends_is_a_counted_failure_that_names_the_event() {
+    void every_failure_of_user_code_is_counted_and_reported_with_its_event_key() {
         try (Node node = builder()
                 .consumer("error", Order.class, event -> {
                     throw new NoClassDefFoundError("\uD83D" + "x".repeat(20 << 20));
@@ -257,7 +258,7 @@ class ConsumerIsolationTest {
     }
 
     @Test
-    void erasing_an_entity_with_stored_replies_is_no_gap_for_a_consumer_that_has_its_events() {
+    void erasing_an_entity_with_stored_replies_causes_no_gap_for_an_up_to_date_consumer() {
         try (Node node = gatedAt(0).start()) {
             node.entity(Order.class, "o1").once("key").await(new Order.Add(1));
             until(() -> keys.size() == 1);
@@ -300,7 +301,7 @@ class ConsumerIsolationTest {
     }
 
     private static List<LayoutElection.Vote> votes(Node node) {
-        return IntStream.range(0, Part.COUNT)
+        return IntStream.range(0, ShareId.SHARE_COUNT)
                 .mapToObj(share ->
                         node.entity(ConsumerShare.class, "bills|Order|" + share).await(new ConsumerShare.GetVote()))
                 .toList();

@@ -34,7 +34,7 @@ class ConsumerKitTest {
     private final EntityKit<Order> bob = EntityKit.of(Order::new, "bob");
 
     @Test
-    void entities_get_the_messages_of_each_event_once_through_a_restart() {
+    void an_entity_consumer_sends_each_message_once_across_a_restart() {
         ConsumerKit<Order, Order.Added> bills = ConsumerKit.of(
                 Order.class,
                 (event, to) -> to.send(
@@ -56,7 +56,7 @@ class ConsumerKitTest {
     }
 
     @Test
-    void anything_else_gets_the_events_again_after_a_restart_with_the_same_keys_and_times() {
+    void a_general_consumer_gets_the_same_events_again_after_a_restart() {
         List<String> calls = new ArrayList<>();
         ConsumerKit<Order, Order.Added> mails =
                 ConsumerKit.of(Order.class, event -> completedFuture(calls.add(event.key() + " " + event.storedAt())));
@@ -72,7 +72,7 @@ class ConsumerKitTest {
     }
 
     @Test
-    void an_event_that_fails_holds_up_those_behind_it_and_comes_again() {
+    void a_failing_event_blocks_later_events_and_is_retried() {
         List<Long> mailed = new ArrayList<>();
         AtomicBoolean isDown = new AtomicBoolean(true);
         ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(
@@ -91,7 +91,7 @@ class ConsumerKitTest {
     }
 
     @Test
-    void a_row_is_written_once_through_a_failure_and_a_restart(@TempDir Path folder) throws SQLException {
+    void a_row_is_written_once_despite_a_failure_and_a_restart(@TempDir Path folder) throws SQLException {
         DataSource database = database(folder);
         AtomicBoolean failsOnce = new AtomicBoolean(true);
         Sql<Order.Added> sql = Sql.in(database, (event, connection) -> {
@@ -131,7 +131,7 @@ class ConsumerKitTest {
     }
 
     @Test
-    void messages_that_a_node_would_refuse_fail() {
+    void messages_that_a_node_would_reject_fail_in_the_kit_too() {
         ann.ask(new Order.Add(1));
 
         assertThatIllegalStateException()
@@ -162,7 +162,7 @@ class ConsumerKitTest {
     }
 
     @Test
-    void every_call_runs_on_the_thread_of_the_test_even_after_an_asynchronous_stage() {
+    void every_call_runs_on_the_test_thread_even_after_an_asynchronous_stage() {
         List<Thread> threads = new ArrayList<>();
         ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(Order.class, event -> {
             threads.add(Thread.currentThread());
@@ -179,7 +179,7 @@ class ConsumerKitTest {
     }
 
     @Test
-    void an_entity_that_was_erased_is_refused() {
+    void reading_an_erased_entity_throws() {
         ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(Order.class, event -> completedFuture(true));
         ann.ask(new Order.Add(1));
         mails.read(ann);

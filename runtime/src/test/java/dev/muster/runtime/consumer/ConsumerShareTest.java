@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.persistence.Slices;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeAccess;
-import dev.muster.runtime.consumer.ConsumerShare.Report;
+import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Outcome;
@@ -60,7 +60,7 @@ class ConsumerShareTest {
 
     @BeforeEach
     void open() {
-        open(ConsumerDefinition.calling("mails", Order.class, event -> {
+        open(ConsumerDefinition.forFunction("mails", Order.class, event -> {
             CompletableFuture<Void> call = new CompletableFuture<>();
             calls.add(call);
             if (blocks) {
@@ -73,13 +73,13 @@ class ConsumerShareTest {
     private void open(ConsumerDefinition<?> definition) {
         Consumers consumers = new Consumers(List.of(definition));
         consumers.attach(node, NodeAccess.sharding(node));
-        Part part = new Part("mails|Order", Slices.of("Order|o1") * Part.COUNT / Slices.COUNT);
+        ShareId shareId = new ShareId("mails|Order", Slices.of("Order|o1") * ShareId.SHARE_COUNT / Slices.COUNT);
         share = EntityKit.of(
                 () -> {
                     entity = new ConsumerShare(consumers);
                     return entity;
                 },
-                part.id());
+                shareId.entityId());
     }
 
     private static void block(CompletableFuture<Void> call) {
@@ -91,9 +91,9 @@ class ConsumerShareTest {
     }
 
     @Test
-    void the_pause_after_a_failure_ends_with_a_reset() {
+    void a_reset_cancels_the_backoff_after_a_failure() {
         nextCall().completeExceptionally(new IllegalStateException("no mail server"));
-        awaitReport(report -> report.failure().isPresent());
+        awaitReport(statusReport -> statusReport.failure().isPresent());
         share.ask(new ConsumerShare.Pause());
         share.ask(new ConsumerShare.SetBack());
         share.ask(new ConsumerShare.Resume());
@@ -103,24 +103,24 @@ class ConsumerShareTest {
         first.complete(null);
         nextCall().complete(null);
 
-        awaitReport(report -> report.waitingSince().isEmpty());
+        awaitReport(statusReport -> statusReport.waitingSince().isEmpty());
         assertThat(share.ask(new ConsumerShare.Rest()).isAnswered()).isTrue();
     }
 
     @Test
-    void a_function_that_does_not_get_done_with_an_event_counts_as_failing_until_it_does() {
+    void a_slow_function_is_reported_as_failing_until_it_finishes_the_event() {
         CompletableFuture<Void> first = nextCall();
         share.advance(Duration.ofSeconds(50));
         first.complete(null);
         CompletableFuture<Void> second = nextCall();
         share.advance(Duration.ofSeconds(50));
-        assertThat(report().failure()).isEmpty();
+        assertThat(statusReport().failure()).isEmpty();
 
         share.advance(Duration.ofSeconds(20));
-        assertThat(report().failure().orElse("")).contains("[Order|o1#2] for more than a minute");
+        assertThat(statusReport().failure().orElse("")).contains("[Order|o1#2] for more than a minute");
         second.complete(null);
 
-        awaitReport(report -> report.failure().isEmpty());
+        awaitReport(statusReport -> statusReport.failure().isEmpty());
         assertThat(calls).isEmpty();
     }
 
@@ -130,15 +130,15 @@ class ConsumerShareTest {
 
         share.advance(Duration.ofSeconds(310));
 
-        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
-        assertThat(report().failure().orElse("")).contains("[Order|o1#1]");
+        awaitReport(statusReport -> statusReport.failure().orElse("").contains("did not complete within 5 minutes"));
+        assertThat(statusReport().failure().orElse("")).contains("[Order|o1#1]");
         share.advance(Duration.ofSeconds(1));
         CompletableFuture<Void> retry = nextCall();
         share.advance(Duration.ofMinutes(9));
         retry.complete(null);
         nextCall().complete(null);
-        awaitReport(
-                report -> report.failure().isEmpty() && report.waitingSince().isEmpty());
+        awaitReport(statusReport ->
+                statusReport.failure().isEmpty() && statusReport.waitingSince().isEmpty());
         assertThat(calls).isEmpty();
     }
 
@@ -146,19 +146,20 @@ class ConsumerShareTest {
     void the_time_limit_returns_to_five_minutes_when_the_share_has_advanced() {
         CompletableFuture<Void> unusedFirst = nextCall();
         share.advance(Duration.ofSeconds(310));
-        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        awaitReport(statusReport -> statusReport.failure().orElse("").contains("did not complete within 5 minutes"));
         share.advance(Duration.ofSeconds(1));
         CompletableFuture<Void> retry = nextCall();
         share.ask(new ConsumerShare.Pause()); // Ends the batch after this event.
         retry.complete(null);
-        awaitReport(report -> !((ConsumerShare.Progress) share.state()).offset().isEmpty());
+        awaitReport(statusReport ->
+                !((ConsumerShare.OffsetState) share.state()).offset().isEmpty());
         share.ask(new ConsumerShare.Resume());
         CompletableFuture<Void> unusedSecond = nextCall();
 
         share.advance(Duration.ofSeconds(310));
 
-        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
-        assertThat(report().failure().orElse("")).contains("[Order|o1#2]");
+        awaitReport(statusReport -> statusReport.failure().orElse("").contains("did not complete within 5 minutes"));
+        assertThat(statusReport().failure().orElse("")).contains("[Order|o1#2]");
     }
 
     @Test
@@ -168,11 +169,11 @@ class ConsumerShareTest {
 
         share.advance(Duration.ofSeconds(310));
 
-        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        awaitReport(statusReport -> statusReport.failure().orElse("").contains("did not complete within 5 minutes"));
         share.advance(Duration.ofSeconds(1));
         nextCall().complete(null);
         nextCall().complete(null);
-        awaitReport(report -> report.failure().isEmpty());
+        awaitReport(statusReport -> statusReport.failure().isEmpty());
     }
 
     @Test
@@ -187,34 +188,34 @@ class ConsumerShareTest {
                 throw new SQLException("closed");
             }
         };
-        open(ConsumerDefinition.intoSql("mails", Order.class, Sql.in(exhausted, (event, connection) -> {})));
-        awaitReport(report -> connects.size() == 1);
+        open(ConsumerDefinition.forSql("mails", Order.class, Sql.in(exhausted, (event, connection) -> {})));
+        awaitReport(statusReport -> connects.size() == 1);
 
         share.advance(Duration.ofSeconds(310));
 
-        awaitReport(report -> report.failure().orElse("").contains("did not complete within 5 minutes"));
+        awaitReport(statusReport -> statusReport.failure().orElse("").contains("did not complete within 5 minutes"));
         share.advance(Duration.ofSeconds(1));
-        awaitReport(report -> connects.size() == 2);
+        awaitReport(statusReport -> connects.size() == 2);
         connects.forEach(connect -> connect.complete(null));
     }
 
     @Test
     void a_failure_clears_as_soon_as_its_event_is_handled() {
         nextCall().completeExceptionally(new IllegalStateException("no mail server"));
-        awaitReport(report -> report.failure().isPresent());
+        awaitReport(statusReport -> statusReport.failure().isPresent());
         share.advance(Duration.ofSeconds(1));
         CompletableFuture<Void> retry = nextCall();
-        assertThat(report().failure()).isPresent();
+        assertThat(statusReport().failure()).isPresent();
 
         retry.complete(null);
         CompletableFuture<Void> second = nextCall();
 
-        assertThat(report().failure()).isEmpty();
+        assertThat(statusReport().failure()).isEmpty();
         second.complete(null);
     }
 
     @Test
-    void rest_waits_for_an_event_that_an_earlier_instance_has_started() {
+    void waiting_for_idle_includes_an_event_started_by_an_earlier_instance() {
         CompletableFuture<Void> first = nextCall();
         share.restart();
         share.ask(new ConsumerShare.Pause());
@@ -223,7 +224,7 @@ class ConsumerShareTest {
 
         assertThat(rest.isAnswered()).isFalse();
         first.complete(null);
-        awaitReport(report -> rest.isAnswered());
+        awaitReport(statusReport -> rest.isAnswered());
         assertThat(calls).isEmpty();
     }
 
@@ -235,21 +236,21 @@ class ConsumerShareTest {
         assertThat(draining.drain()).isFalse();
         first.complete(null);
 
-        awaitReport(report -> draining.drain());
-        assertThat(((ConsumerShare.Progress) share.state()).offset()).isNotEmpty();
+        awaitReport(statusReport -> draining.drain());
+        assertThat(((ConsumerShare.OffsetState) share.state()).offset()).isNotEmpty();
         assertThat(calls).isEmpty();
     }
 
     private CompletableFuture<Void> nextCall() {
-        awaitReport(report -> !calls.isEmpty());
+        awaitReport(statusReport -> !calls.isEmpty());
         return calls.remove();
     }
 
-    private void awaitReport(Predicate<Report> wanted) {
-        await().atMost(PATIENCE).pollInSameThread().until(this::report, wanted);
+    private void awaitReport(Predicate<StatusReport> wanted) {
+        await().atMost(PATIENCE).pollInSameThread().until(this::statusReport, wanted);
     }
 
-    private Report report() {
+    private StatusReport statusReport() {
         return share.ask(new ConsumerShare.GetReport()).reply();
     }
 }

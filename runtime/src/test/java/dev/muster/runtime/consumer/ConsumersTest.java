@@ -48,7 +48,7 @@ class ConsumersTest {
     private final AtomicBoolean isBroken = new AtomicBoolean();
 
     @Test
-    void messages_to_entities_count_once_also_when_the_node_starts_again() throws Exception {
+    void messages_to_entities_take_effect_once_across_a_node_restart() throws Exception {
         try (Node node = start(bills())) {
             for (int order = 0; order < 30; order++) {
                 add(node, "o" + order, 1);
@@ -64,7 +64,7 @@ class ConsumersTest {
     }
 
     @Test
-    void a_message_that_an_entity_refuses_is_logged_and_the_consumer_goes_on() {
+    void a_rejected_message_is_logged_and_the_consumer_continues() {
         Queue<String> lines = new ConcurrentLinkedQueue<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
@@ -85,7 +85,7 @@ class ConsumersTest {
                     .filteredOn(line -> line.contains("a bill only grows"))
                     .singleElement()
                     .asString()
-                    .contains("bills|Order", "the consumer goes on")
+                    .contains("bills|Order", "the consumer skips it and continues")
                     .doesNotContain("onRejected");
         } finally {
             log.detachAppender(appender);
@@ -110,7 +110,7 @@ class ConsumersTest {
     }
 
     @Test
-    void rows_and_the_place_in_the_log_are_written_together() throws Exception {
+    void rows_and_the_offset_are_written_in_one_transaction() throws Exception {
         DataSource database = database();
         try (Node node = start(orders(database))) {
             for (int i = 1; i <= 200; i++) {
@@ -131,7 +131,7 @@ class ConsumersTest {
     }
 
     @Test
-    void a_consumer_that_fails_stands_still_says_why_and_goes_on_by_itself() throws Exception {
+    void a_failing_consumer_stalls_reports_the_reason_and_recovers_automatically() throws Exception {
         DataSource database = database();
         isBroken.set(true);
         try (Node node = start(orders(database).web(0))) {
@@ -157,7 +157,7 @@ class ConsumersTest {
     }
 
     @Test
-    void a_function_gets_events_in_their_order_and_with_their_keys_until_its_stage_succeeds() throws Exception {
+    void a_function_gets_events_in_order_with_their_keys_and_is_retried_until_it_succeeds() throws Exception {
         Queue<String> keys = new ConcurrentLinkedQueue<>();
         Queue<Instant> times = new ConcurrentLinkedQueue<>();
         Instant before = Instant.now().minusMillis(1);
@@ -179,7 +179,7 @@ class ConsumersTest {
     }
 
     @Test
-    void a_paused_consumer_handles_nothing_and_knows_how_far_it_is_behind() throws Exception {
+    void a_paused_consumer_handles_nothing_and_reports_its_lag() throws Exception {
         Queue<String> keys = new ConcurrentLinkedQueue<>();
         try (Node node = start(builder().consumer("mails", Order.class, event -> {
             keys.add(event.key());
@@ -198,7 +198,7 @@ class ConsumersTest {
     }
 
     @Test
-    void deleted_events_are_a_failure_for_a_function_that_does_not_pass_over_them() throws Exception {
+    void a_gap_of_deleted_events_fails_a_function_that_does_not_skip_it() throws Exception {
         try (Node node = start(builder())) {
             add(node, "o1", 1);
             get(node.entity(Order.class, "o1").ask(new Order.Cancel()));
@@ -220,7 +220,7 @@ class ConsumersTest {
     }
 
     @Test
-    void an_entity_that_was_erased_and_is_used_again_counts_on() throws Exception {
+    void events_of_an_entity_that_was_erased_and_reused_are_still_handled() throws Exception {
         DataSource database = database();
         try (Node node = start(orders(database))) {
             add(node, "o1", 1);
@@ -250,7 +250,7 @@ class ConsumersTest {
     }
 
     @Test
-    void what_cannot_be_a_consumer_is_refused() {
+    void invalid_consumer_definitions_are_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> bills().consumer("bills", Order.class, event -> CompletableFuture.completedFuture(1)))
                 .withMessageContaining("two consumers");
@@ -266,7 +266,7 @@ class ConsumersTest {
     }
 
     @Test
-    void events_that_a_former_owner_may_replace_have_no_consumers() {
+    void an_entity_type_with_unfenced_writes_cannot_have_consumers() {
         CassandraSettings store =
                 CassandraSettings.from(ConfigFactory.parseString("""
                         muster.persistence.cassandra.stale-writes-found-at-recovery = [Order]
@@ -275,9 +275,9 @@ class ConsumersTest {
                         """).withFallback(ConfigFactory.load()));
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Consumers.requireFence(store, "bills", "Order"))
-                .withMessageContaining("take the type off that list");
-        Consumers.requireFence(store, "bills", "Bill");
+                .isThrownBy(() -> Consumers.requireFencedWrites(store, "bills", "Order"))
+                .withMessageContaining("remove the type from that list");
+        Consumers.requireFencedWrites(store, "bills", "Bill");
     }
 
     private Node.Builder builder() {

@@ -21,33 +21,35 @@ class LayoutElectionTest {
         "true, UNKNOWN, RANGES",
         "true, STRIPES, STRIPES"
     })
-    void the_votes_decide(boolean keepsRollback, Vote other, @Nullable Layout expected) {
+    void the_votes_of_the_shares_determine_the_layout(
+            boolean keepsRollback, Vote other, @Nullable ShareLayout expected) {
         LayoutElection election = new LayoutElection(() -> true, keepsRollback);
 
-        assertThat(election.elect(() -> completedFuture(List.of(Vote.FREE, other))))
+        assertThat(election.runRound(() -> completedFuture(List.of(Vote.FREE, other))))
                 .isCompletedWithValue(expected);
     }
 
     @Test
-    void ranges_chosen_beside_an_older_member_outlast_that_member() {
+    void ranges_chosen_because_of_an_older_member_are_kept_after_it_leaves() {
         AtomicBoolean isUpgraded = new AtomicBoolean();
         LayoutElection election = new LayoutElection(isUpgraded::get, false);
         election.onOffsetRead(null);
-        assertThat(election.vote()).isEqualTo(Vote.UNKNOWN);
+        assertThat(election.currentVote()).isEqualTo(Vote.UNKNOWN);
 
-        assertThat(election.elect(() -> completedFuture(List.of(Vote.FREE)))).isCompletedWithValue(Layout.RANGES);
+        assertThat(election.runRound(() -> completedFuture(List.of(Vote.FREE))))
+                .isCompletedWithValue(ShareLayout.RANGES);
         isUpgraded.set(true);
 
-        assertThat(election.vote()).isEqualTo(Vote.RANGES);
+        assertThat(election.currentVote()).isEqualTo(Vote.RANGES);
     }
 
     @Test
-    void a_share_is_free_only_after_reading_its_offset() {
+    void a_share_votes_free_only_after_reading_its_offset() {
         LayoutElection election = new LayoutElection(() -> true, false);
-        assertThat(election.vote()).isEqualTo(Vote.UNKNOWN);
+        assertThat(election.currentVote()).isEqualTo(Vote.UNKNOWN);
 
         election.onOffsetRead(null);
 
-        assertThat(election.vote()).isEqualTo(Vote.FREE);
+        assertThat(election.currentVote()).isEqualTo(Vote.FREE);
     }
 }

@@ -8,12 +8,13 @@ import org.junit.jupiter.api.Test;
 
 class MissingConsumerTest {
     @Test
-    void a_consumer_that_was_taken_away_is_no_failure() {
+    void a_removed_consumer_is_not_reported_as_failing() {
         Consumers consumers = new Consumers(List.of());
 
-        consumers.reported("bills|Order|3", new ConsumerShare.Report(false, Optional.empty(), Optional.of("missing")));
+        consumers.onShareReport(
+                "bills|Order|3", new ConsumerShare.StatusReport(false, Optional.empty(), Optional.of("missing")));
 
-        assertThat(consumers.failing()).isEmpty();
-        assertThat(consumers.lagSeconds()).isEmpty();
+        assertThat(consumers.failingSharesByConsumer()).isEmpty();
+        assertThat(consumers.lagSecondsByConsumer()).isEmpty();
     }
 }

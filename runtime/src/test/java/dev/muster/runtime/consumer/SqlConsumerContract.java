@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.runtime.consumer.Target.Outcome;
+import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import dev.muster.sharding.EntityKit;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an SQL consumer guarantees on every supported database. Each subclass supplies one database. */
 abstract class SqlConsumerContract {
-    static final Part PART = new Part("orders|Order", 3);
+    static final ShareId PART = new ShareId("orders|Order", 3);
     static final Executor NEW_THREAD = task -> new Thread(task).start();
 
     /** Ids that some character set cannot store, or that some collation equates. */
@@ -82,7 +82,7 @@ abstract class SqlConsumerContract {
 
     @Test
     void every_id_is_written_once_although_the_log_repeats_its_events() throws SQLException {
-        Target<Integer> target = target(SqlConsumerContract::insert);
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
         List<EntityEvent<Integer>> events = new ArrayList<>();
         for (int sequenceNr = 1; sequenceNr <= 2; sequenceNr++) {
             for (String id : IDS) {
@@ -90,8 +90,8 @@ abstract class SqlConsumerContract {
             }
         }
 
-        Outcome first = handle(target, PART, events.subList(0, IDS.size() + 5));
-        Outcome repeated = handle(target, PART, events);
+        BatchOutcome first = handle(target, PART, events.subList(0, IDS.size() + 5));
+        BatchOutcome repeated = handle(target, PART, events);
 
         assertThat(first.failure()).isNull();
         assertThat(repeated.failure()).isNull();
@@ -106,14 +106,14 @@ abstract class SqlConsumerContract {
                 getClass().getClassLoader(),
                 new Class<?>[] {DataSource.class},
                 (proxy, method, arguments) -> without(missing, connect()));
-        Target<Integer> target = new IntoSql<>(NEW_THREAD, Sql.in(database, SqlConsumerContract::insert));
+        ConsumerTarget<Integer> target = new SqlTarget<>(NEW_THREAD, Sql.in(database, SqlConsumerContract::insert));
 
-        Outcome outcome = handle(
+        BatchOutcome batchOutcome = handle(
                 target,
                 PART,
                 List.of(event("René", 1, 1), event("rené", 1, 2), event("René", 1, 3), event("René", 2, 4)));
 
-        assertThat(outcome.failure()).isNull();
+        assertThat(batchOutcome.failure()).isNull();
         assertThat(written()).containsExactly(1, 2, 4);
     }
 
@@ -132,14 +132,14 @@ abstract class SqlConsumerContract {
     }
 
     @Test
-    void an_entity_type_may_have_any_letters() throws SQLException {
-        Target<Integer> target = target(SqlConsumerContract::insert);
-        Part part = new Part("orders|Заказ\uD840\uDC00", 3);
+    void an_entity_type_name_may_contain_any_letters() throws SQLException {
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
+        ShareId shareId = new ShareId("orders|Заказ\uD840\uDC00", 3);
 
-        assertThat(handle(target, part, events(1, 2)).failure()).isNull();
-        assertThat(handle(target, part, events(1, 2, 3)).failure()).isNull();
-        assertThat(open(target, part)).isEqualTo(offset("17", 3));
-        target.forget(part.consumer()).toCompletableFuture().join();
+        assertThat(handle(target, shareId, events(1, 2)).failure()).isNull();
+        assertThat(handle(target, shareId, events(1, 2, 3)).failure()).isNull();
+        assertThat(open(target, shareId)).isEqualTo(offset("17", 3));
+        target.endRun(shareId.consumerKey()).toCompletableFuture().join();
 
         assertThat(written()).containsExactly(1, 2, 3);
         assertThat(numbers("SELECT share FROM muster_consumer")).isEmpty();
@@ -147,49 +147,49 @@ abstract class SqlConsumerContract {
 
     @Test
     void an_offset_of_any_length_is_read_back_and_leaves_no_rows_behind() throws SQLException {
-        Target<Integer> target = target(SqlConsumerContract::insert);
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
         int number = 0;
 
         for (int length : List.of(2000, 2001, 3200, 3201, 4000, 50_000, 4001, 10)) {
             number++;
             EventOffset offset = new EventOffset("0123456".repeat(length).substring(number, number + length));
-            Outcome outcome =
+            BatchOutcome batchOutcome =
                     handle(target, PART, List.of(new EntityEvent<>("Order|17", number, Instant.EPOCH, offset, number)));
 
-            assertThat(outcome.failure()).isNull();
+            assertThat(batchOutcome.failure()).isNull();
             assertThat(open(target, PART)).isEqualTo(offset);
         }
-        assertThat(numbers("SELECT share FROM muster_consumer")).containsExactly(PART.share());
+        assertThat(numbers("SELECT share FROM muster_consumer")).containsExactly(PART.index());
     }
 
     @Test
     void all_shares_start_and_write_at_the_same_time() throws SQLException {
-        Target<Integer> target = target(SqlConsumerContract::insert);
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
 
-        List<CompletableFuture<Void>> shares = IntStream.range(0, Part.COUNT)
+        List<CompletableFuture<Void>> shares = IntStream.range(0, ShareId.SHARE_COUNT)
                 .mapToObj(share -> CompletableFuture.runAsync(() -> writeLongOffsets(target, share), NEW_THREAD))
                 .toList();
         shares.forEach(CompletableFuture::join);
 
-        assertThat(written()).hasSize(Part.COUNT * 2);
+        assertThat(written()).hasSize(ShareId.SHARE_COUNT * 2);
     }
 
-    private static void writeLongOffsets(Target<Integer> target, int share) {
-        Part part = new Part(PART.consumer(), share);
+    private static void writeLongOffsets(ConsumerTarget<Integer> target, int share) {
+        ShareId shareId = new ShareId(PART.consumerKey(), share);
         for (int sequenceNr = 1; sequenceNr <= 2; sequenceNr++) {
             EntityEvent<Integer> event = event(share + "订".repeat(300), sequenceNr, share * 10 + sequenceNr);
-            assertThat(handle(target, part, List.of(event)).failure()).isNull();
-            assertThat(open(target, part)).isEqualTo(event.offset());
+            assertThat(handle(target, shareId, List.of(event)).failure()).isNull();
+            assertThat(open(target, shareId)).isEqualTo(event.offset());
         }
     }
 
     @Test
     void only_one_of_two_nodes_writes_a_batch() throws SQLException {
-        Target<Integer> target = target(SqlConsumerContract::insert);
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
         EventOffset stale = open(target, PART);
         handle(target, PART, events(1));
 
-        Outcome late = target.handle(batch(PART, stale, events(1, 2), unlimited()))
+        BatchOutcome late = target.handleBatch(batch(PART, stale, events(1, 2), unlimited()))
                 .toCompletableFuture()
                 .join();
 
@@ -198,7 +198,7 @@ abstract class SqlConsumerContract {
     }
 
     @Test
-    void rows_of_earlier_releases_are_found_and_stay_where_those_releases_look() throws SQLException {
+    void rows_of_earlier_releases_are_found_and_keep_their_keys() throws SQLException {
         execute("CREATE TABLE muster_consumer (consumer VARCHAR(210) NOT NULL, share INTEGER NOT NULL,"
                 + " log_offset VARCHAR(2000) NOT NULL, PRIMARY KEY (consumer, share))");
         execute("CREATE TABLE muster_consumed (consumer VARCHAR(210) NOT NULL, entity VARCHAR(250) NOT NULL,"
@@ -206,10 +206,13 @@ abstract class SqlConsumerContract {
         execute("INSERT INTO muster_consumer VALUES ('orders|Order', 3, '41')");
         String longId = "é".repeat(200);
         for (String key : List.of(
-                "Order|ann", "Order|René", ShortName.hashed("Order|Ann"), ShortName.of("Order|" + longId, 250))) {
+                "Order|ann",
+                "Order|René",
+                NameShortener.hashName("Order|Ann"),
+                NameShortener.shorten("Order|" + longId, 250))) {
             execute("INSERT INTO muster_consumed VALUES ('orders|Order', '" + key + "', 1)");
         }
-        Target<Integer> target = target(SqlConsumerContract::insert);
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
         assertThat(open(target, PART)).isEqualTo(new EventOffset("41"));
 
         List<EntityEvent<Integer>> events = new ArrayList<>();
@@ -217,9 +220,9 @@ abstract class SqlConsumerContract {
             events.add(event(id, 1, events.size()));
             events.add(event(id, 2, events.size()));
         }
-        Outcome outcome = handle(target, PART, events);
+        BatchOutcome batchOutcome = handle(target, PART, events);
 
-        assertThat(outcome.failure()).isNull();
+        assertThat(batchOutcome.failure()).isNull();
         assertThat(written()).containsExactly(1, 3, 5, 7, 8, 9);
         assertThat(numbers("SELECT sequence_nr FROM muster_consumed WHERE entity IN ('Order|René', 'Order|Zoë')"))
                 .containsExactly(2, 2);
@@ -227,17 +230,17 @@ abstract class SqlConsumerContract {
 
     @Test
     void a_lost_transaction_is_reported_for_its_event_and_the_events_before_it_are_stored() throws SQLException {
-        Target<Integer> target = target((event, connection) -> {
+        ConsumerTarget<Integer> target = target((event, connection) -> {
             insert(event, connection);
             if (event.event() == 3) {
                 loseTransaction(connection);
             }
         });
 
-        Outcome inTheMiddle = handle(target, PART, events(1, 2, 3, 4));
-        Outcome atTheEnd = handle(target, PART, events(3));
+        BatchOutcome inTheMiddle = handle(target, PART, events(1, 2, 3, 4));
+        BatchOutcome atTheEnd = handle(target, PART, events(3));
 
-        assertThat(inTheMiddle.handled()).isEqualTo(2);
+        assertThat(inTheMiddle.handledCount()).isEqualTo(2);
         assertThat(inTheMiddle.failure()).hasMessageContainingAll("aborted the transaction", "ON CONFLICT");
         assertThat(atTheEnd.failure()).hasMessageContaining("aborted the transaction");
         assertThat(written()).containsExactly(1, 2);
@@ -262,7 +265,7 @@ abstract class SqlConsumerContract {
 
     @Test
     void a_writer_can_ignore_a_duplicate_with_a_savepoint() throws SQLException {
-        Target<Integer> target = target((event, connection) -> {
+        ConsumerTarget<Integer> target = target((event, connection) -> {
             Savepoint savepoint = connection.setSavepoint();
             try {
                 insert(event, connection);
@@ -271,15 +274,15 @@ abstract class SqlConsumerContract {
             }
         });
 
-        Outcome outcome = handle(target, PART, List.of(event("é", 1, 7), event("é", 2, 7), event("é", 3, 8)));
+        BatchOutcome batchOutcome = handle(target, PART, List.of(event("é", 1, 7), event("é", 2, 7), event("é", 3, 8)));
 
-        assertThat(outcome.failure()).isNull();
+        assertThat(batchOutcome.failure()).isNull();
         assertThat(written()).containsExactly(7, 8);
     }
 
     @Test
     void a_statement_that_commits_implicitly_does_not_skip_the_rest_of_the_batch() throws SQLException {
-        Target<Integer> failing = target((event, connection) -> {
+        ConsumerTarget<Integer> failing = target((event, connection) -> {
             if (event.event() == 2) {
                 throw new SQLException("the disk is full");
             }
@@ -287,15 +290,15 @@ abstract class SqlConsumerContract {
             execute(connection, "CREATE TABLE IF NOT EXISTS other (n INTEGER)");
         });
 
-        Outcome outcome = handle(failing, PART, events(1, 2, 3));
+        BatchOutcome batchOutcome = handle(failing, PART, events(1, 2, 3));
 
-        assertThat(outcome.failure()).hasMessage("the disk is full");
+        assertThat(batchOutcome.failure()).hasMessage("the disk is full");
         assertThat(open(failing, PART)).isEqualTo(offset("17", 1));
         assertThat(written()).containsExactly(1);
     }
 
-    Target<Integer> target(Sql.Writer<Integer> writer) {
-        return new IntoSql<>(NEW_THREAD, Sql.in(database(), writer));
+    ConsumerTarget<Integer> target(Sql.Writer<Integer> writer) {
+        return new SqlTarget<>(NEW_THREAD, Sql.in(database(), writer));
     }
 
     private DataSource database() {
@@ -309,20 +312,21 @@ abstract class SqlConsumerContract {
         return DriverManager.getConnection(url);
     }
 
-    static EventOffset open(Target<Integer> target, Part part) {
-        return target.open(part, EventOffset.START, unlimited())
+    static EventOffset open(ConsumerTarget<Integer> target, ShareId shareId) {
+        return target.readStartOffset(shareId, EventOffset.START, unlimited())
                 .toCompletableFuture()
                 .join();
     }
 
-    static Outcome handle(Target<Integer> target, Part part, List<EntityEvent<Integer>> events) {
-        return target.handle(batch(part, open(target, part), events, unlimited()))
+    static BatchOutcome handle(ConsumerTarget<Integer> target, ShareId shareId, List<EntityEvent<Integer>> events) {
+        return target.handleBatch(batch(shareId, open(target, shareId), events, unlimited()))
                 .toCompletableFuture()
                 .join();
     }
 
-    static Batch<Integer> batch(Part part, EventOffset from, List<EntityEvent<Integer>> events, BatchControl control) {
-        return new Batch<>(part, 1, Layout.RANGES, from, events, control);
+    static EventBatch<Integer> batch(
+            ShareId shareId, EventOffset from, List<EntityEvent<Integer>> events, BatchControl control) {
+        return new EventBatch<>(shareId, 1, ShareLayout.RANGES, from, events, control);
     }
 
     static BatchControl unlimited() {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.muster.runtime.consumer.Target.Outcome;
+import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -59,14 +59,15 @@ class SqlConsumerOnPostgresTest {
 
         @Test
         void a_timeout_ends_a_commit_that_waits_for_the_server() throws SQLException {
-            Target<Integer> target = target((event, connection) -> execute(connection, "INSERT INTO late VALUES (1)"));
+            ConsumerTarget<Integer> target =
+                    target((event, connection) -> execute(connection, "INSERT INTO late VALUES (1)"));
             BatchControl control = unlimited();
             TimeoutException timeout = new TimeoutException("too slow");
             try (Connection other = connect()) {
                 execute(other, "CREATE TABLE late (n INTEGER UNIQUE DEFERRABLE INITIALLY DEFERRED)");
                 other.setAutoCommit(false);
                 execute(other, "INSERT INTO late VALUES (1)");
-                CompletableFuture<Outcome> outcome = target.handle(
+                CompletableFuture<BatchOutcome> outcome = target.handleBatch(
                                 batch(PART, open(target, PART), events(1, 2), control))
                         .toCompletableFuture();
                 await().atMost(Duration.ofMinutes(1))
@@ -74,9 +75,9 @@ class SqlConsumerOnPostgresTest {
                                         + " AND query = 'COMMIT' AND wait_event_type = 'Lock'")
                                 .isEmpty());
 
-                control.timeOut(timeout);
+                control.abortWithTimeout(timeout);
 
-                assertThat(outcome).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(new Outcome(0, null, timeout));
+                assertThat(outcome).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(new BatchOutcome(0, null, timeout));
             }
         }
     }

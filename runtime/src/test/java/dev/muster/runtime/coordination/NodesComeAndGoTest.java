@@ -30,7 +30,7 @@ class NodesComeAndGoTest {
     }
 
     @Test
-    void after_a_full_stop_locks_are_free_tokens_are_higher_and_cells_are_there() {
+    void a_full_restart_frees_locks_raises_tokens_and_keeps_cells() {
         Node before = start(builder().coordination());
         Lock held = before.locks().acquire("bills", PATIENCE);
         before.cells().get("motto", String.class).set("stays");
@@ -49,7 +49,7 @@ class NodesComeAndGoTest {
     }
 
     @Test
-    void a_node_that_leaves_closes_its_subject_before_the_next_starts_and_loses_its_locks() {
+    void a_leaving_node_releases_its_locks_and_closes_its_subject_before_the_next_starts() {
         Node first = start(builder().coordination());
         Node second = start(builder().coordination().seeds(addressOf(first)));
         List<String> steps = new CopyOnWriteArrayList<>();
@@ -65,7 +65,7 @@ class NodesComeAndGoTest {
         assertThatThrownBy(() -> start(
                         builder().coordination().data(data.resolve("other")).seeds(addressOf(first))))
                 .isInstanceOf(StartFailure.class)
-                .hasMessageContaining("the same data folder");
+                .hasMessageContaining("the same data directory");
 
         first.close();
 
@@ -75,7 +75,7 @@ class NodesComeAndGoTest {
     }
 
     @Test
-    void a_node_without_coordination_has_no_store_says_so_and_is_joined_by_a_release_with_it() {
+    void a_node_without_coordination_rejects_locks_but_a_release_with_it_can_join() {
         Node former = start(builder());
         assertThatThrownBy(former::locks).hasMessageContainingAll("a store that all nodes share", "coordination()");
         assertThat(data).isEmptyDirectory();

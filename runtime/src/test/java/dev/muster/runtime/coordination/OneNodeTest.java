@@ -52,7 +52,7 @@ class OneNodeTest {
     }
 
     @Test
-    void a_lock_is_not_reentrant_and_a_waiter_that_gives_up_leaves_nothing_behind() {
+    void a_lock_is_not_reentrant_and_a_waiter_that_times_out_leaves_no_claim() {
         Lock first = node.locks().acquire("bills", Duration.ofSeconds(Long.MAX_VALUE));
         assertThat(node.locks().tryAcquire("bills")).isEmpty();
         await().atMost(PATIENCE)
@@ -75,7 +75,7 @@ class OneNodeTest {
     }
 
     @Test
-    void a_semaphore_gives_out_its_permits_and_no_more() {
+    void a_semaphore_grants_no_more_than_its_permits() {
         Semaphore exports = node.locks().semaphore("exports", 3);
         Lock two = exports.acquire(2, PATIENCE);
         assertThat(exports.tryAcquire(2)).isEmpty();
@@ -92,7 +92,9 @@ class OneNodeTest {
     void the_claims_of_a_node_on_one_name_are_limited() {
         Semaphore wide = node.locks().semaphore("wide", Integer.MAX_VALUE);
         inParallel(
-                50, () -> IntStream.range(0, LockClient.MOST_CLAIMS / 50).forEach(each -> wide.acquire(1, PATIENCE)));
+                50,
+                () -> IntStream.range(0, LockClient.MAX_CLAIMS_PER_LOCK / 50)
+                        .forEach(each -> wide.acquire(1, PATIENCE)));
 
         assertThatThrownBy(() -> wide.tryAcquire(1))
                 .isInstanceOf(Overloaded.class)
@@ -128,8 +130,8 @@ class OneNodeTest {
 
     @ParameterizedTest
     @CsvSource({"PT0S, PT0S, PT0.1S", "PT0.1S, PT1S, PT0.2S", "PT20S, PT1S, PT30S", "PT30S, PT31S, PT0.1S"})
-    void pauses_grow_until_a_subject_has_run_for_a_while(Duration before, Duration ran, Duration next) {
-        assertThat(Leadership.backoff(before, ran)).isEqualTo(next);
+    void the_leader_backoff_grows_until_a_subject_has_run_long_enough(Duration before, Duration ran, Duration next) {
+        assertThat(Leadership.nextBackoff(before, ran)).isEqualTo(next);
     }
 
     @Test
@@ -149,7 +151,7 @@ class OneNodeTest {
     }
 
     @Test
-    void no_increment_by_compare_and_set_is_lost_also_in_an_array() {
+    void compare_and_set_loses_no_increment_even_for_a_value_with_an_array() {
         Cell<long[]> cell = node.cells().get("count", long[].class);
         cell.set(new long[] {0});
 
@@ -164,7 +166,7 @@ class OneNodeTest {
     }
 
     @Test
-    void bad_input_is_refused_with_the_reason() {
+    void invalid_arguments_are_rejected_with_the_reason() {
         Locks locks = node.locks();
         assertThatThrownBy(() -> locks.tryAcquire("")).hasMessageContaining("1 to 200");
         assertThatThrownBy(() -> locks.tryAcquire("x".repeat(201))).hasMessageContaining("had 201");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class PrometheusTextTest {
     @Test
-    void figures_are_written_with_help_type_and_escaped_labels() {
+    void metrics_are_written_with_help_type_and_escaped_labels() {
         String page = new PrometheusText()
                 .gauge("muster_start_seconds", "Start.", 1.25)
                 .counter("muster_drops_total", "Drops.", 3)
@@ -34,12 +34,12 @@ class PrometheusTextTest {
     }
 
     @Test
-    void names_follow_the_rules() {
+    void rejects_invalid_metric_names() {
         assertThatThrownBy(() -> new PrometheusText().counter("muster_drops", "Drops.", 3))
                 .hasMessage("the name of a counter must end in _total, was muster_drops");
         assertThatThrownBy(() -> new PrometheusText().counters("muster_drops", "Drops.", "kind", new TreeMap<>()))
                 .hasMessage("the name of a counter must end in _total, was muster_drops");
         assertThatThrownBy(() -> new PrometheusText().gauge("drops", "Drops.", 3))
-                .hasMessage("a metric's name must be muster_ and lower case, was drops");
+                .hasMessage("a metric's name must start with muster_ and be in lower case, was drops");
     }
 }

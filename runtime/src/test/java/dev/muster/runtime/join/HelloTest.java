@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 
 class HelloTest {
     @Test
-    void a_question_that_nobody_gets_is_no_dead_letter_to_warn_of() throws InterruptedException {
+    void an_undelivered_request_is_not_logged_as_a_dead_letter() throws InterruptedException {
         BlockingQueue<Object> lost = new ArrayBlockingQueue<>(10);
         Behavior<Object> asking = Behaviors.setup(context -> {
             var classic = context.getSystem().classicSystem();
             classic.eventStream().subscribe(Adapter.toClassic(context.getSelf()), AllDeadLetters.class);
-            classic.actorSelection("/user/nobody").tell(new Hello.Question(Hello.VERSION, ""), ActorRef.noSender());
+            classic.actorSelection("/user/nobody").tell(new Hello.Request(Hello.VERSION, ""), ActorRef.noSender());
             return Behaviors.receiveMessage(letter -> {
                 lost.add(letter);
                 return Behaviors.same();

@@ -128,7 +128,7 @@ class PemFilesTest {
 
     @ParameterizedTest(name = "[{0}] => {1}")
     @CsvSource({"'', is encrypted; set muster.tls.password", "wrong, the password does not decrypt"})
-    void a_missing_password_is_told_from_a_wrong_one(String password, String cause) {
+    void a_missing_password_is_distinguished_from_a_wrong_one(String password, String cause) {
         TlsSettings tls = files("encrypted.key", "ec.crt", "ca.crt").withPassword(() -> password);
 
         assertThatThrownBy(() -> TlsStores.check(tls))
@@ -141,25 +141,26 @@ class PemFilesTest {
         X509Certificate certificate =
                 open(files("server.key", "server.crt", "ca.crt")).certificate();
 
-        String sentence = PeerCertificates.sentence(certificate, null, Instant.now(), new CertificateException("no"));
+        String sentence =
+                PeerCertificates.describeRejection(certificate, null, Instant.now(), new CertificateException("no"));
 
         assertThat(sentence).contains("is not valid for TLS clients").doesNotContain("is not signed");
     }
 
     @Test
     void a_reload_waits_until_the_key_and_the_certificate_match(@TempDir Path secret) throws Exception {
-        Renewal renewal = new Renewal(mount(secret, "ec"));
+        CertificateReloader reloader = new CertificateReloader(mount(secret, "ec"));
 
         Files.writeString(secret.resolve("tls.crt"), read("rsa.crt"));
-        renewal.look(Instant.now());
-        renewal.look(Instant.now());
-        assertThat(renewal.stores().certificate().getSubjectX500Principal().getName())
+        reloader.poll(Instant.now());
+        reloader.poll(Instant.now());
+        assertThat(reloader.stores().certificate().getSubjectX500Principal().getName())
                 .isEqualTo("CN=ec");
         Files.writeString(secret.resolve("tls.key"), read("rsa.key"));
-        renewal.look(Instant.now());
-        renewal.look(Instant.now());
+        reloader.poll(Instant.now());
+        reloader.poll(Instant.now());
 
-        assertThat(renewal.stores().certificate().getSubjectX500Principal().getName())
+        assertThat(reloader.stores().certificate().getSubjectX500Principal().getName())
                 .isEqualTo("CN=rsa");
     }
 
@@ -169,11 +170,11 @@ class PemFilesTest {
         Optional<Instant> renewed =
                 Optional.of(open(files("rsa.key", "rsa.crt", "ca.crt")).expiry());
         try (Node first = Node.named("demo").tls(mount(secret, "ec")).start()) {
-            assertThat(OwnCertificates.of(first.system()).expiry()).isNotEqualTo(renewed);
+            assertThat(NodeCertificates.of(first.system()).expiry()).isNotEqualTo(renewed);
 
             mount(secret, "rsa");
             await().atMost(Duration.ofMinutes(1))
-                    .until(() -> OwnCertificates.of(first.system()).expiry().equals(renewed));
+                    .until(() -> NodeCertificates.of(first.system()).expiry().equals(renewed));
 
             try (Node second = Node.named("demo")
                     .tls(files("ed25519.key", "ed25519.crt", "ca.crt"))
@@ -216,7 +217,8 @@ class PemFilesTest {
     }
 
     private static TlsStores open(TlsSettings tls) {
-        return new TlsStores(TlsStores.Contents.of(tls), tls.password().get());
+        return new TlsStores(
+                TlsStores.FileSnapshot.readConsistently(tls), tls.password().get());
     }
 
     private static void issue(String name, String keyType, String options) throws Exception {

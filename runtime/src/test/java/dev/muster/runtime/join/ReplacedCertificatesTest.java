@@ -82,7 +82,7 @@ class ReplacedCertificatesTest {
                 .isEqualTo(acknowledged.get());
         assertThat(fourth.membership().members()).hasSize(4);
         for (int i = 0; i < 3; i++) {
-            assertThat(OwnCertificates.of(three.get(i).system()).expiry())
+            assertThat(NodeCertificates.of(three.get(i).system()).expiry())
                     .contains(authorities.certificate("new-" + i).getNotAfter().toInstant());
         }
     }
@@ -91,7 +91,7 @@ class ReplacedCertificatesTest {
     void a_node_without_tls_has_no_expiry() {
         nodes.add(Node.named("demo").start());
 
-        assertThat(OwnCertificates.of(nodes.get(0).system()).expiry()).isEmpty();
+        assertThat(NodeCertificates.of(nodes.get(0).system()).expiry()).isEmpty();
     }
 
     private Node start(TlsSettings tls) {
@@ -155,7 +155,7 @@ class ReplacedCertificatesTest {
 
     /** The same context for each connection, so that it resumes its sessions where a node lets it. */
     private static SSLContext context(TlsSettings files) throws Exception {
-        TlsStores stores = new TlsStores(TlsStores.Contents.of(files), Authorities.PASSWORD);
+        TlsStores stores = new TlsStores(TlsStores.FileSnapshot.readConsistently(files), Authorities.PASSWORD);
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(stores.keyManagers(), stores.trustManagers(), null);
         return context;

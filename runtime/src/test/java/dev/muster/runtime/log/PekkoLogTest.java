@@ -60,7 +60,7 @@ class PekkoLogTest {
     }
 
     @Test
-    void ordinary_lines_of_pekko_are_at_debug_and_those_of_applications_as_they_were() {
+    void routine_pekko_messages_are_demoted_to_debug_and_application_messages_are_not() {
         Logging.getLogger(system, Cluster.class).info("No seed-nodes configured");
         LoggingAdapter application = Logging.getLogger(system, PekkoLogTest.class);
         application.info("open");

@@ -16,7 +16,7 @@ class LeaveTest {
     private static final Duration SOON = Duration.ofMinutes(2);
 
     @Test
-    void a_shutdown_that_hangs_is_given_up_and_the_actor_system_has_stopped_within_the_limit() {
+    void a_hanging_shutdown_is_abandoned_and_the_actor_system_stops_within_the_timeout() {
         ActorSystem<Void> system = ActorSystem.create(
                 Behaviors.empty(),
                 "hanging",
@@ -27,7 +27,7 @@ class LeaveTest {
         Duration limit = Duration.ofSeconds(4);
         long beginNanos = System.nanoTime();
 
-        NodeShutdown.leave(system, limit);
+        NodeShutdown.leaveAndTerminate(system, limit);
 
         assertThat(system.getWhenTerminated()).succeedsWithin(SOON);
         assertThat(Duration.ofNanos(System.nanoTime() - beginNanos)).isLessThan(limit.plus(SOON));

@@ -88,7 +88,7 @@ class StoredRequestsTest {
     }
 
     @Test
-    void nothing_that_the_former_release_cannot_deliver_is_stored_while_it_may_come_back() {
+    void requests_that_the_old_release_cannot_deliver_are_not_stored_while_it_can_return() {
         plainTills().start().close();
 
         try (Node node = tills().entity(Guest.class, Guest::new, PATIENT)
@@ -112,7 +112,7 @@ class StoredRequestsTest {
 
     @Test
     @Tag("slow")
-    void workflows_and_consumers_wait_with_a_new_request_until_the_rollback_is_given_up() {
+    void workflows_and_consumers_defer_a_new_request_until_rollback_is_ruled_out() {
         plainTills().start().close();
         Node.Builder release = visits().consumer("tips", Till.class, (event, to) -> {
             if (event.event().cents() == 100) {

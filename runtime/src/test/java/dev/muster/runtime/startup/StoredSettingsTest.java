@@ -62,7 +62,7 @@ class StoredSettingsTest {
     }
 
     @Test
-    void a_store_without_the_record_reveals_its_number_of_shards_by_its_reminders() throws SQLException {
+    void the_shard_count_is_inferred_from_reminders_if_the_store_has_no_record_of_it() throws SQLException {
         storeReminders(8);
         deleteStates("muster settings|");
 
@@ -74,7 +74,7 @@ class StoredSettingsTest {
 
     @Test
     @Tag("slow")
-    void a_store_without_a_contract_reveals_its_number_of_shards_by_its_remembered_entities() throws SQLException {
+    void the_shard_count_is_inferred_from_remembered_entities_if_there_is_no_contract() throws SQLException {
         try (Node node = rememberedNotes(8).start()) {
             for (int id = 0; id < 20; id++) {
                 node.entity(Note.class, "note-" + id).await(new Note.Write("text"));

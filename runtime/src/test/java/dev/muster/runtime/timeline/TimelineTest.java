@@ -13,7 +13,7 @@ class TimelineTest {
     private final Timeline timeline = new Timeline(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
 
     @Test
-    void a_reader_gets_what_came_after_what_it_has() {
+    void since_returns_the_events_after_a_sequence_number() {
         timeline.record("member", "a joined");
         Event second = timeline.record("member", "b joined");
 
@@ -23,7 +23,7 @@ class TimelineTest {
     }
 
     @Test
-    void the_oldest_is_forgotten_and_the_gap_can_be_seen() {
+    void the_oldest_event_is_discarded_and_the_gap_is_detectable() {
         for (int i = 0; i < Timeline.CAPACITY + 5; i++) {
             timeline.record("test", "event");
         }
@@ -36,7 +36,7 @@ class TimelineTest {
     }
 
     @Test
-    void a_subscriber_hears_until_it_ends_its_subscription() {
+    void a_subscriber_receives_events_until_it_unsubscribes() {
         List<Event> heard = new ArrayList<>();
         try (var subscription = timeline.subscribe(heard::add)) {
             timeline.record("test", "one");

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 class EventStreamTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final int MOST_HEARTBEATS = 25;
+    private static final int MAX_HEARTBEATS = 25;
 
     private final AtomicReference<String> view = new AtomicReference<>("first");
     private final AtomicBoolean isOtherOnce = new AtomicBoolean();
@@ -72,7 +72,7 @@ class EventStreamTest {
     }
 
     @Test
-    void a_client_gets_the_present_and_then_what_changes() throws IOException {
+    void a_client_gets_the_current_snapshot_and_then_its_changes() throws IOException {
         BufferedReader reader = reader(connect());
         assertThat(next(reader, "first")).isEqualTo("first");
 
@@ -82,7 +82,7 @@ class EventStreamTest {
     }
 
     @Test
-    void a_client_that_comes_back_gets_the_present_under_every_name_and_each_change_of_it() throws IOException {
+    void a_reconnecting_client_gets_the_latest_snapshot_of_each_name_and_later_changes() throws IOException {
         Socket before = connect();
         view.set("second");
         assertThat(next(reader(before), "second")).isEqualTo("second");
@@ -98,7 +98,7 @@ class EventStreamTest {
     }
 
     @Test
-    void a_snapshot_that_takes_long_holds_up_neither_other_streams_nor_the_end() throws Exception {
+    void a_slow_snapshot_delays_neither_other_streams_nor_closing() throws Exception {
         BufferedReader slow = reader(connect("/slow"));
         assertThat(next(slow, "slow")).isEqualTo("slow");
         assertThat(slowSnapshots.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
@@ -112,7 +112,7 @@ class EventStreamTest {
     }
 
     @Test
-    void clients_that_wait_for_their_first_snapshot_hold_up_nobody_else() throws IOException {
+    void clients_that_wait_for_their_first_snapshot_do_not_block_other_requests() throws IOException {
         for (int i = 0; i < 32; i++) {
             assertThat(reader(connect("/stuck")).readLine()).startsWith("HTTP/1.1 200");
         }
@@ -129,7 +129,7 @@ class EventStreamTest {
 
     @Test
     @Tag("slow")
-    void one_client_that_does_not_read_neither_holds_up_the_others_nor_stays() throws IOException {
+    void a_client_that_does_not_read_is_disconnected_without_delaying_the_others() throws IOException {
         connect();
         BufferedReader reader = reader(connect());
         await().atMost(PATIENCE).until(() -> stream.clients() == 2);
@@ -148,7 +148,7 @@ class EventStreamTest {
     }
 
     @Test
-    void the_client_after_the_last_place_is_asked_to_come_back_later() throws IOException {
+    void a_client_beyond_the_limit_gets_a_retry_instruction() throws IOException {
         for (int i = 0; i < EventStream.MAX_CLIENTS; i++) {
             connect();
         }
@@ -165,7 +165,7 @@ class EventStreamTest {
     }
 
     @Test
-    void a_stream_says_what_it_is_to_who_only_asks_for_that() throws Exception {
+    void a_head_request_gets_the_media_type_of_the_stream() throws Exception {
         HttpRequest head = HttpRequest.newBuilder(server.address().resolve("/events"))
                 .method("HEAD", HttpRequest.BodyPublishers.noBody())
                 .build();
@@ -177,7 +177,7 @@ class EventStreamTest {
     }
 
     @Test
-    void a_visit_ends_when_the_client_has_gone() throws IOException {
+    void the_resource_of_a_client_is_closed_when_it_disconnects() throws IOException {
         Socket socket = connect();
         await().atMost(PATIENCE).until(() -> visitors.get() == 1);
 
@@ -221,10 +221,10 @@ class EventStreamTest {
     private static String next(BufferedReader reader, String beginning) throws IOException {
         int heartbeats = 0;
         String line = reader.readLine();
-        while (line != null && heartbeats < MOST_HEARTBEATS && !line.startsWith("data: " + beginning)) {
+        while (line != null && heartbeats < MAX_HEARTBEATS && !line.startsWith("data: " + beginning)) {
             heartbeats += line.startsWith(": still here") ? 1 : 0;
             line = reader.readLine();
         }
-        return line == null || heartbeats == MOST_HEARTBEATS ? "nothing more came" : line.substring("data: ".length());
+        return line == null || heartbeats == MAX_HEARTBEATS ? "nothing more came" : line.substring("data: ".length());
     }
 }

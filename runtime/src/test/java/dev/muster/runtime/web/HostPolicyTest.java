@@ -48,7 +48,7 @@ class HostPolicyTest {
         "10.0.0.5, shop.example, true",
         "10.0.0.5, evil.shop.example, false"
     })
-    void answers_only_to_its_own_names(String bound, String header, boolean expected) {
+    void accepts_only_its_own_host_names(String bound, String header, boolean expected) {
         assertThat(HostPolicy.of(bound, List.of("shop.example")).allowsHost(header))
                 .isEqualTo(expected);
     }
@@ -61,7 +61,7 @@ class HostPolicyTest {
         "[::1], http://[0:0:0:0:0:0:0:1]:PORT",
         "::1, http://[0:0:0:0:0:0:0:1]:PORT"
     })
-    void the_address_a_server_says_it_has_is_one_it_answers_to(String bound, String address) throws Exception {
+    void accepts_the_address_that_the_server_reports(String bound, String address) throws Exception {
         Assumptions.assumeTrue(isAddressHere(bound), "this machine has no such address");
         try (WebServer server = WebServer.start(bound, 0, List.of(), new Routes())) {
             URI uri = server.address();

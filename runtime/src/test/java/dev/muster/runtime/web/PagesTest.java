@@ -35,11 +35,11 @@ class PagesTest {
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
         file = Files.writeString(folder.resolve("token"), "\uFEFF" + TOKEN + "\r\n");
-        pages = pagesWith(Token.in(file.toString()));
+        pages = pagesWith(WebToken.fromFile(file.toString()));
     }
 
-    private static Pages pagesWith(Token token) {
-        Routes routes = token.routes();
+    private static Pages pagesWith(WebToken token) {
+        Routes routes = token.newRoutes();
         routes.withToken().get("/secret", request -> WebResponse.text("the secret"));
         routes.withToken().events("/secrets", () -> "the secret");
         routes.get("/open/{id}", request -> WebResponse.text(request.parameter("id")));
@@ -67,7 +67,7 @@ class PagesTest {
         "/open/%4, '', 400",
         "/open/%zz, '', 400"
     })
-    void only_the_token_opens_what_needs_it(String path, String authorization, int status) throws IOException {
+    void protected_routes_require_the_token(String path, String authorization, int status) throws IOException {
         Request request = served(path, Map.of("Authorization", authorization));
 
         assertThat(request.status).isEqualTo(status);
@@ -83,9 +83,9 @@ class PagesTest {
     }
 
     @Test
-    void a_node_without_a_token_names_the_setting() throws IOException {
+    void a_node_without_a_token_reports_the_setting_to_use() throws IOException {
         pages.close();
-        pages = pagesWith(Token.in(""));
+        pages = pagesWith(WebToken.fromFile(""));
 
         Request request = served("/secret", Map.of("Authorization", "Bearer "));
 
@@ -94,7 +94,7 @@ class PagesTest {
     }
 
     @Test
-    void a_token_that_is_replaced_counts_at_once_and_one_that_is_gone_opens_nothing() throws IOException {
+    void a_replaced_token_applies_immediately_and_a_deleted_one_grants_no_access() throws IOException {
         Map<String, String> former = Map.of("Authorization", "Bearer " + TOKEN);
 
         Files.writeString(file, "another-" + TOKEN);
@@ -110,20 +110,20 @@ class PagesTest {
     void a_file_without_a_usable_token_is_refused_and_not_quoted(String content) throws IOException {
         Files.writeString(file, content);
 
-        assertThatThrownBy(() -> Token.in(file.toString()))
+        assertThatThrownBy(() -> WebToken.fromFile(file.toString()))
                 .hasMessageContaining("muster.web-token-file")
                 .hasMessageNotContaining("0123456789abcdef");
     }
 
     @Test
-    void pages_of_another_site_get_nothing() throws IOException {
+    void requests_from_another_site_are_rejected() throws IOException {
         Request request = served("/open/a", Map.of("Host", "shop.example", "Origin", "https://other.example"));
 
         assertThat(request.status).isEqualTo(403);
     }
 
     @Test
-    void a_stream_is_served_until_the_pages_are_closed_and_who_comes_later_is_sent_away() throws Exception {
+    void closing_ends_event_streams_and_rejects_later_clients() throws Exception {
         Map<String, String> headers = Map.of("Authorization", "Bearer " + TOKEN);
         Request request = new Request("/secrets", headers);
         FutureTask<Void> serving = new FutureTask<>(() -> {

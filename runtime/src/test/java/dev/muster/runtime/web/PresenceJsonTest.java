@@ -18,14 +18,14 @@ class PresenceJsonTest {
     private static final Entry BOB = new Entry("\"bob\"", "1-3", NODE, Map.of());
 
     @Test
-    void the_sessions_of_a_key_are_its_metas() {
+    void the_sessions_of_a_key_are_written_as_its_metas() {
         assertThat(PresenceJson.state(List.of(PHONE, BOB, DESK))).isEqualTo("""
                         {"\\"bob\\"":{"metas":[{"phx_ref":"1-3"}]},\
                         "ann":{"metas":[{"phx_ref":"1-1","device":"phone"},{"phx_ref":"1-2"}]}}""");
     }
 
     @Test
-    void an_update_joins_under_the_same_reference_and_does_not_leave() {
+    void an_update_is_a_join_with_the_same_reference_and_no_leave() {
         Diff diff = new Diff(
                 List.of(new Change(PHONE, Cause.UPDATED)),
                 List.of(new Change(PHONE, Cause.UPDATED), new Change(DESK, Cause.LEFT)));

@@ -7,12 +7,11 @@ import org.junit.jupiter.api.Test;
 
 class WebRequestTest {
     @Test
-    void whoever_looks_for_a_parameter_of_the_query_in_the_path_is_told_where_it_is() {
+    void reading_a_missing_path_parameter_fails_with_a_hint_about_query() {
         WebRequest request = new WebRequest("GET", "/cart", Map.of(), Map.of("id", "c1"), "");
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> request.parameter("id"))
-                .withMessage(
-                        "the route of /cart has no segment {id}; what stands behind a ? is read with query(\"id\")");
+                .withMessage("the route of /cart has no segment {id}; to read a query parameter, use query(\"id\")");
     }
 }

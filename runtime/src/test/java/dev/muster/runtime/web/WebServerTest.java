@@ -98,13 +98,13 @@ class WebServerTest {
         "/items/a%2Fb, 200, a/b",
         "/items/, 404, nothing is served",
         "/nothing, 404, nothing is served at /nothing",
-        "/echo, 405, answers only to POST",
+        "/echo, 405, supports only POST",
         "/picky, 400, 'count must be positive, was -1'",
-        "/broken, 500, its log says why",
-        "/error, 500, its log says why",
-        "/quick-error, 500, its log says why",
-        "/null, 500, its log says why",
-        "/interrupted, 500, its log says why",
+        "/broken, 500, log for the cause",
+        "/error, 500, log for the cause",
+        "/quick-error, 500, log for the cause",
+        "/null, 500, log for the cause",
+        "/interrupted, 500, log for the cause",
         "/items/Ren%C3%A9+%F0%9F%9B%92, 200, Ren\u00e9+\ud83d\uded2",
         "/items/Ren%E9, 400, the path is not UTF-8",
         "/items/%ED%A0%80, 400, the path is not UTF-8",
@@ -116,14 +116,14 @@ class WebServerTest {
         "/redirect?to=/%0D%0Ax, 400, must not contain control characters",
         "/hello?name=%zz, 400, ''"
     })
-    void answers_what_the_routes_say(String path, int status, String part) throws Exception {
+    void responds_according_to_the_routes(String path, int status, String part) throws Exception {
         String answer = raw("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
 
         assertThat(answer).startsWith("HTTP/1.1 " + status).contains(part).doesNotContain("secret detail");
     }
 
     @Test
-    void every_answer_carries_the_strict_headers() throws Exception {
+    void every_response_has_the_security_headers() throws Exception {
         HttpResponse<String> answer = get("/hello");
 
         assertThat(answer.headers().firstValue("Content-Security-Policy"))
@@ -149,7 +149,7 @@ class WebServerTest {
     }
 
     @Test
-    void a_refusal_arrives_whole_however_much_the_client_is_still_sending() throws Exception {
+    void a_rejection_arrives_completely_while_the_client_is_still_sending() throws Exception {
         for (int round = 0; round < 50; round++) {
             assertThat(post("x".repeat(8 * WebServer.MAX_BODY_BYTES)))
                     .as("round %d", round)
@@ -179,7 +179,7 @@ class WebServerTest {
                 "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: banana\r\n\r\n",
                 "POST /echo HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 2\r\n\r\n\u00ff\u00fe"
             })
-    void a_malformed_request_gets_400_and_the_server_lives_on(String request) throws Exception {
+    void a_malformed_request_gets_400_and_the_server_keeps_running(String request) throws Exception {
         String answer = raw(request);
 
         assertThat(answer).startsWith("HTTP/1.1 400");
@@ -187,7 +187,7 @@ class WebServerTest {
     }
 
     @Test
-    void a_request_under_a_foreign_name_is_refused() throws Exception {
+    void a_request_with_an_unknown_host_name_is_rejected() throws Exception {
         assertThat(raw(hello("Host: evil.example"))).startsWith("HTTP/1.1 403").contains("muster.web-names");
         assertThat(raw(hello("Host: localhost\r\nOrigin: http://evil.example"))).startsWith("HTTP/1.1 403");
         assertThat(raw(hello("Host: localhost\r\nOrigin: http://localhost:1"))).startsWith("HTTP/1.1 200");
@@ -220,7 +220,7 @@ class WebServerTest {
     }
 
     @Test
-    void closes_the_connection_behind_a_body_so_that_it_is_sent_without_delay() throws Exception {
+    void closes_the_connection_after_a_body_so_that_it_is_sent_without_delay() throws Exception {
         String answer = raw("GET /hello HTTP/1.1\r\nHost: localhost\r\n\r\n");
 
         assertThat(answer).contains("Connection: close").endsWith("hello you");
@@ -231,7 +231,7 @@ class WebServerTest {
     }
 
     @Test
-    void clients_that_vanish_in_the_middle_of_a_request_leave_no_trace() throws Exception {
+    void clients_that_disconnect_in_the_middle_of_a_request_leave_no_trace() throws Exception {
         for (int i = 0; i < 40; i++) {
             try (Socket socket = connect()) {
                 socket.getOutputStream().write("GET /hello HTTP/1.1\r\nHo".getBytes(StandardCharsets.UTF_8));
@@ -243,7 +243,7 @@ class WebServerTest {
     }
 
     @Test
-    void a_node_whose_pages_all_wait_says_that_it_lives_and_refuses_more_than_it_can_keep() throws Exception {
+    void liveness_is_served_while_all_handlers_block_and_excess_requests_are_rejected() throws Exception {
         HttpRequest request =
                 HttpRequest.newBuilder(server.address().resolve("/slow")).build();
         List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
@@ -261,8 +261,7 @@ class WebServerTest {
 
     @ParameterizedTest(name = "GET {0} => {1}")
     @CsvSource({"/live, 200", "/hello, 400", "/nothing, 400", "/%E9, 400"})
-    void a_load_balancer_that_names_no_host_learns_how_the_node_is_and_nothing_else(String path, int status)
-            throws Exception {
+    void a_request_without_a_host_header_can_reach_only_the_health_routes(String path, int status) throws Exception {
         assertThat(raw("GET " + path + " HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 " + status);
         assertThat(raw("GET " + path + " HTTP/1.1\r\nHost:\r\nConnection: close\r\n\r\n"))
                 .startsWith("HTTP/1.1 " + status);
@@ -276,10 +275,10 @@ class WebServerTest {
                 "GET /hello HTTP/1.1\r\nHo",
                 "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nx"
             })
-    void requests_of_which_no_more_comes_make_way(String half) throws Exception {
+    void stalled_requests_are_evicted_to_make_room(String half) throws Exception {
         List<Socket> halves = new ArrayList<>();
         try {
-            for (int i = 0; i < RequestReaders.THREADS + RequestReaders.WAITING_REQUESTS / 2; i++) {
+            for (int i = 0; i < RequestReaderPool.MAX_THREADS + RequestReaderPool.MAX_QUEUED_REQUESTS / 2; i++) {
                 Socket socket = connect();
                 halves.add(socket);
                 socket.getOutputStream().write(half.getBytes(StandardCharsets.US_ASCII));
@@ -289,7 +288,7 @@ class WebServerTest {
                     HttpResponse.BodyHandlers.ofString());
 
             await().atMost(PATIENCE).until(() -> {
-                server.cutOffStalled(System.nanoTime() + RequestReaders.CROWDED_LIMIT_NANOS);
+                server.disconnectStalledClients(System.nanoTime() + RequestReaderPool.READ_TIMEOUT_UNDER_LOAD_NANOS);
                 return live.isDone();
             });
 
@@ -302,14 +301,14 @@ class WebServerTest {
     }
 
     @Test
-    void a_client_that_does_not_read_its_answer_loses_its_connection() throws Exception {
+    void a_client_that_does_not_read_its_response_is_disconnected() throws Exception {
         try (Socket socket = connect()) {
             socket.setSoTimeout((int) PATIENCE.toMillis());
             socket.getOutputStream()
                     .write("GET /large HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             assertThat(socket.getInputStream().read()).isEqualTo('H');
 
-            server.cutOffStalled(System.nanoTime() + WebServer.ANSWER_LIMIT_NANOS);
+            server.disconnectStalledClients(System.nanoTime() + WebServer.RESPONSE_TIMEOUT_NANOS);
 
             assertThat(bytesUntilTheEnd(socket)).isLessThan(LARGE);
         }

@@ -6,13 +6,13 @@ import org.springframework.stereotype.Component;
 /** An ordinary bean, which all carts share. */
 @Component
 class Prices {
-    private final Map<String, Long> cents = Map.of("tea", 250L, "jam", 320L);
+    private final Map<String, Long> centsByItem = Map.of("tea", 250L, "jam", 320L);
 
-    boolean has(String item) {
-        return cents.containsKey(item);
+    boolean contains(String item) {
+        return centsByItem.containsKey(item);
     }
 
-    long of(String item) {
-        return cents.get(item);
+    long centsFor(String item) {
+        return centsByItem.get(item);
     }
 }

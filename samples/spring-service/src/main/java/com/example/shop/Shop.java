@@ -22,7 +22,7 @@ public class Shop {
 
     /** Traces go to the log, so that they can be seen without a collector. */
     @Bean
-    SpanExporter spans() {
+    SpanExporter loggingSpanExporter() {
         return LoggingSpanExporter.create();
     }
 }

@@ -81,7 +81,7 @@ class ConsoleBrowserIT {
         Page page = CHROMIUM.open(proxy.address("/console"));
         assertThat(page.locator("#hot")).containsText("id hidden");
         assertThat(page.locator("#present")).hasText("1 session in 1 topic");
-        assertThat(page.locator("#withheld")).hasText("1 event of the application hidden");
+        assertThat(page.locator("#withheld")).hasText("1 application event hidden");
         assertThat(page.locator("#rates td:last-child")).hasText(Pattern.compile("[\\d.]+ m?s"));
         assertThat(page.locator("#writes")).hasText(Pattern.compile("^[1-9]"));
         assertThat(page.content()).doesNotContain("secret");
@@ -111,7 +111,7 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#token-note")).containsText("ASCII");
         unlock(page, "not-the-token-of-this-node");
 
-        assertThat(page.locator("#token-note")).hasText("The node does not take this token.");
+        assertThat(page.locator("#token-note")).hasText("The node rejected this token.");
         assertThat(page.locator("#hot")).containsText("id hidden");
         assertThat(page.locator("#connection")).containsText("Live");
     }
@@ -122,7 +122,7 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#connection")).containsText("Live");
 
         proxy.be(ReverseProxy.Mode.UNAVAILABLE);
-        assertThat(page.locator("#lost")).containsText("lost its node: the answer was 503. What you see is from");
+        assertThat(page.locator("#lost")).containsText("connection to the node: it returned HTTP 503. The data shown is from");
         assertThat(page.locator("#lost")).isVisible();
         proxy.be(ReverseProxy.Mode.PASSING);
 

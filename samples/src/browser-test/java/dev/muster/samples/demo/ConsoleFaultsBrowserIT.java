@@ -52,11 +52,11 @@ class ConsoleFaultsBrowserIT {
 
             cluster.network().isolate(cut.name());
 
-            assertThat(atCut.locator("#faults")).containsText("too few members hear this node");
+            assertThat(atCut.locator("#faults")).containsText("too few members can reach it");
             assertThat(atCut.locator("#members")).containsText("has no lease");
             screenshot(atCut, "console-cut-off.png");
             assertIsGone(cut, atStays);
-            assertThat(atCut.locator("#lost")).containsText("This page has lost its node: it does not answer.");
+            assertThat(atCut.locator("#lost")).containsText("Lost the connection to the node: it is not responding.");
             screenshot(atCut, "console-lost.png");
             Pattern decision = Pattern.compile("downed " + Pattern.quote(address(cut)) + ", as .* of 3 members");
             atStays.waitForCondition(() -> decision.matcher(decisions(atStays) + decisions(atKilled)).find());

@@ -8,34 +8,34 @@ final class Clicker {
     private static final long PAUSE_MILLIS = 20;
 
     private final NodeClient client;
-    private final BooleanSupplier isTime;
+    private final BooleanSupplier shouldContinue;
     private final Thread thread;
     // These are written by the thread that clicks, and by no other.
-    private volatile Tally visits = Tally.NONE;
-    private volatile Tally clicks = Tally.NONE;
+    private volatile ClickCounts visits = ClickCounts.NONE;
+    private volatile ClickCounts clicks = ClickCounts.NONE;
     private volatile long lastVisitNanos;
     private volatile long longestWaitNanos;
 
-    private Clicker(String name, NodeClient client, BooleanSupplier isTime) {
+    private Clicker(String name, NodeClient client, BooleanSupplier shouldContinue) {
         this.client = client;
-        this.isTime = isTime;
+        this.shouldContinue = shouldContinue;
         this.thread = new Thread(this::run, "demo-clicker-" + name);
         thread.setDaemon(true);
     }
 
-    /** Clicks from now on, for as long as {@code isTime} says so. */
-    static Clicker start(String name, NodeClient client, BooleanSupplier isTime) {
-        Clicker clicker = new Clicker(name, client, isTime);
+    /** Clicks from now on, for as long as {@code shouldContinue} says so. */
+    static Clicker start(String name, NodeClient client, BooleanSupplier shouldContinue) {
+        Clicker clicker = new Clicker(name, client, shouldContinue);
         clicker.lastVisitNanos = System.nanoTime();
         clicker.thread.start();
         return clicker;
     }
 
-    Tally visits() {
+    ClickCounts visits() {
         return visits;
     }
 
-    Tally clicks() {
+    ClickCounts clicks() {
         return clicks;
     }
 
@@ -50,38 +50,39 @@ final class Clicker {
     }
 
     /** Waits until the last click has been answered. */
-    void awaitEnd(long limitMillis) throws InterruptedException {
-        thread.join(limitMillis);
+    void awaitTermination(long timeoutMillis) throws InterruptedException {
+        thread.join(timeoutMillis);
         if (thread.isAlive()) {
-            throw new IllegalStateException("a click has had no answer for " + limitMillis + " ms");
+            throw new IllegalStateException("A click request did not complete within " + timeoutMillis + " ms");
         }
     }
 
     private void run() {
         try {
-            long wantedNanos = System.nanoTime();
-            while (isTime.getAsBoolean()) {
+            long firstAttemptNanos = System.nanoTime();
+            while (shouldContinue.getAsBoolean()) {
                 long sentNanos = System.nanoTime();
-                NodeClient.Answer answer = client.click("visits");
-                if (answer == NodeClient.Answer.ACKNOWLEDGED) {
+                NodeClient.ClickResult result = client.click("visits");
+                if (result == NodeClient.ClickResult.ACKNOWLEDGED) {
                     lastVisitNanos = sentNanos;
-                    longestWaitNanos = Math.max(longestWaitNanos, System.nanoTime() - wantedNanos);
+                    longestWaitNanos = Math.max(longestWaitNanos, System.nanoTime() - firstAttemptNanos);
                 }
-                visits = with(visits, answer);
-                clicks = with(clicks, client.click("clicks"));
+                visits = addResult(visits, result);
+                clicks = addResult(clicks, client.click("clicks"));
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-                wantedNanos = answer == NodeClient.Answer.ACKNOWLEDGED ? System.nanoTime() : wantedNanos;
+                firstAttemptNanos =
+                        result == NodeClient.ClickResult.ACKNOWLEDGED ? System.nanoTime() : firstAttemptNanos;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private static Tally with(Tally before, NodeClient.Answer answer) {
-        return switch (answer) {
-            case ACKNOWLEDGED -> before.plus(new Tally(1, 0));
-            case IN_DOUBT -> before.plus(new Tally(0, 1));
-            case NOT_SENT -> before; // nobody was there, so nothing can count
+    private static ClickCounts addResult(ClickCounts counts, NodeClient.ClickResult result) {
+        return switch (result) {
+            case ACKNOWLEDGED -> counts.plus(new ClickCounts(1, 0));
+            case IN_DOUBT -> counts.plus(new ClickCounts(0, 1));
+            case NOT_SENT -> counts; // nobody was there, so nothing can count
         };
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.samples.demo;
 
-import dev.muster.faults.machine.Arguments;
-import dev.muster.harness.WorkFolder;
+import dev.muster.faults.machine.CommandLineParser;
+import dev.muster.harness.WorkDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
@@ -16,16 +16,16 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the demo's node processes and does what the keys say, or runs the {@link Script}. */
+/** Starts the demo's node processes and does what the keys say, or runs the {@link ScriptedCheck}. */
 public final class Demo {
     private static final PrintStream OUT = System.out;
 
     private final DemoCluster cluster;
-    private final Partition partition;
+    private final PartitionController partitions;
 
     private Demo(DemoCluster cluster) {
         this.cluster = cluster;
-        this.partition = new Partition(cluster, OUT);
+        this.partitions = new PartitionController(cluster, OUT);
     }
 
     /**
@@ -37,43 +37,43 @@ public final class Demo {
      * @throws Exception if the machine fails us in a way nobody foresaw
      */
     public static void main(String[] arguments) throws Exception {
-        long beginNanos = System.nanoTime();
-        DemoOptions options = Arguments.readOrExit(new DemoOptions(), arguments);
-        Path folder = Path.of(System.getProperty("muster.demo.folder", "samples/target/demo"))
+        long startNanos = System.nanoTime();
+        DemoOptions options = CommandLineParser.parseOrExit(new DemoOptions(), arguments);
+        Path directory = Path.of(System.getProperty("muster.demo.folder", "samples/target/demo"))
                 .toAbsolutePath();
-        try (FileChannel lock = lockFile(folder)) {
-            if (!isLocked(lock)) {
-                System.err.println("muster demo: another demo runs on " + folder
-                        + ", and both would count in one journal; end it first");
+        try (FileChannel lock = openLockFile(directory)) {
+            if (!tryLock(lock)) {
+                System.err.println("muster demo: another demo is using " + directory
+                        + "; stop it first, because both would write to the same journal");
                 System.exit(2);
             }
             if (options.isFresh) {
-                WorkFolder.delete(folder);
+                WorkDirectory.deleteRecursively(directory);
             }
-            System.exit(run(folder, options, beginNanos));
+            System.exit(run(directory, options, startNanos));
         }
     }
 
-    private static int run(Path folder, DemoOptions options, long beginNanos) throws Exception {
-        if (options.store == DemoStore.Choice.CASSANDRA) {
+    private static int run(Path directory, DemoOptions options, long startNanos) throws Exception {
+        if (options.store == DemoStore.Type.CASSANDRA) {
             OUT.println("  starting Cassandra");
         }
         DemoStore store;
         try {
-            store = DemoStore.open(options.store, folder);
+            store = DemoStore.open(options.store, directory);
         } catch (IllegalStateException e) {
             System.err.println("muster demo: " + e.getMessage());
             return 1;
         }
-        DemoCluster cluster = new DemoCluster(folder, DemoNetwork.open(options.network), store);
+        DemoCluster cluster = new DemoCluster(directory, DemoNetwork.open(options.network), store);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "demo-end"));
         if (options.isScript) {
-            limit(Script.LIMIT);
+            timeout(ScriptedCheck.TOTAL_TIMEOUT);
         }
         try {
             OUT.println("  starting three nodes");
-            cluster.startThree().forEach(node -> OUT.println("  " + Script.describe(node)));
-            return options.isScript ? script(cluster, beginNanos) : new Demo(cluster).keys();
+            cluster.startInitialNodes().forEach(node -> OUT.println("  " + ScriptedCheck.describe(node)));
+            return options.isScript ? runScriptedCheck(cluster, startNanos) : new Demo(cluster).runInteractively();
         } catch (IllegalStateException e) {
             System.err.println("muster demo: " + e.getMessage());
             return 1;
@@ -82,43 +82,44 @@ public final class Demo {
         }
     }
 
-    private static int script(DemoCluster cluster, long beginNanos) throws Exception {
-        List<String> faults = new Script(cluster, OUT).run();
-        double seconds = (System.nanoTime() - beginNanos) / 1e9;
-        OUT.printf("  %s, after %.1f s%n", faults.isEmpty() ? "nothing was lost" : "FAILED", seconds);
-        return faults.isEmpty() ? 0 : 1;
+    private static int runScriptedCheck(DemoCluster cluster, long startNanos) throws Exception {
+        List<String> failures = new ScriptedCheck(cluster, OUT).run();
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
+        OUT.printf("  %s, after %.1f s%n", failures.isEmpty() ? "all checks passed" : "FAILED", seconds);
+        return failures.isEmpty() ? 0 : 1;
     }
 
-    private int keys() throws IOException, InterruptedException {
+    private int runInteractively() throws IOException, InterruptedException {
         OUT.println();
-        OUT.println("  open " + cluster.living().get(0).up().join().page());
-        OUT.println("  the token for the console beside it is in " + cluster.tokenFile());
+        OUT.println(
+                "  open " + cluster.liveNodes().get(0).startupFuture().join().page());
+        OUT.println("  the token for the console next to the page is in " + cluster.tokenFile());
         OUT.println("  keys: k kill -9 the owner of visits, s start a node, p partition, h heal, q quit");
-        cluster.living().forEach(partition::watch);
+        cluster.liveNodes().forEach(partitions::reportUnrequestedExit);
         for (int key = System.in.read(); key != 'q'; key = System.in.read()) {
             if (key < 0) {
-                OUT.println("  no keyboard here; Ctrl-C or a signal ends the demo");
+                OUT.println("  standard input is closed; stop the demo with Ctrl-C or a signal");
                 awaitSignal();
             }
-            act(key);
+            onKey(key);
         }
-        OUT.println("  ending all nodes");
+        OUT.println("  stopping all nodes");
         return 0;
     }
 
-    private void act(int key) throws IOException, InterruptedException {
+    private void onKey(int key) throws IOException, InterruptedException {
         try {
             if (key == 'k') {
                 killOwner();
             } else if (key == 's') {
                 OUT.println("  starting a node");
-                NodeProcess node = cluster.startOne();
-                partition.watch(node);
-                OUT.println("  " + Script.describe(node));
+                DemoNodeProcess node = cluster.addNode();
+                partitions.reportUnrequestedExit(node);
+                OUT.println("  " + ScriptedCheck.describe(node));
             } else if (key == 'p') {
-                partition.begin();
+                partitions.isolateVisitsOwner();
             } else if (key == 'h') {
-                partition.heal();
+                partitions.heal();
             }
         } catch (IllegalStateException e) {
             OUT.println("  " + e.getMessage());
@@ -126,17 +127,18 @@ public final class Demo {
     }
 
     private void killOwner() throws InterruptedException {
-        if (cluster.living().size() == 1) {
-            OUT.println("  this is the last node; press s first, or q to end");
+        if (cluster.liveNodes().size() == 1) {
+            OUT.println("  this is the last node; press s to start another one first, or q to quit");
             return;
         }
-        Optional<NodeProcess> owner = cluster.owner();
+        Optional<DemoNodeProcess> owner = cluster.findVisitsOwner();
         if (owner.isEmpty()) {
-            OUT.println("  visits has no owner just now; try again in a second");
+            OUT.println("  visits has no owner at the moment; try again in a second");
             return;
         }
         owner.get().kill();
-        OUT.println("  killed " + owner.get().name() + " (pid " + owner.get().pid() + "); the page goes on elsewhere");
+        OUT.println("  killed " + owner.get().name() + " (pid " + owner.get().pid()
+                + "); the page reconnects to another node");
     }
 
     private static void awaitSignal() throws InterruptedException {
@@ -144,12 +146,13 @@ public final class Demo {
     }
 
     /** Ends the process, and with it the nodes, if the script should hang in spite of its own limits. */
-    private static void limit(Duration limit) {
+    private static void timeout(Duration timeout) {
         Thread thread = new Thread(
                 () -> {
                     try {
-                        TimeUnit.MILLISECONDS.sleep(limit.toMillis());
-                        System.err.println("muster demo: not done after " + limit.toSeconds() + " s; giving up");
+                        TimeUnit.MILLISECONDS.sleep(timeout.toMillis());
+                        System.err.println(
+                                "muster demo: the scripted check timed out after " + timeout.toSeconds() + " s");
                         System.exit(1);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
@@ -160,13 +163,13 @@ public final class Demo {
         thread.start();
     }
 
-    private static FileChannel lockFile(Path folder) throws IOException {
-        Files.createDirectories(folder);
-        Path file = folder.resolveSibling(folder.getFileName() + ".lock");
+    private static FileChannel openLockFile(Path directory) throws IOException {
+        Files.createDirectories(directory);
+        Path file = directory.resolveSibling(directory.getFileName() + ".lock");
         return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
-    private static boolean isLocked(FileChannel channel) throws IOException {
+    private static boolean tryLock(FileChannel channel) throws IOException {
         try {
             @Nullable FileLock lock = channel.tryLock();
             return lock != null;

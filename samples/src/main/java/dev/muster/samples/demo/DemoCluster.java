@@ -20,27 +20,27 @@ import java.util.concurrent.TimeoutException;
 
 /** The node processes of one demo, all on this machine and sharing one journal. Thread safe. */
 final class DemoCluster implements AutoCloseable {
-    private static final Duration START_LIMIT = Duration.ofMinutes(2);
-    private static final Duration END_LIMIT = Duration.ofSeconds(3);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_NODES = 7;
 
     /** The setting of Pekko by which the network knows whose connection it is. */
-    private static final String SOURCE = "pekko.remote.artery.advanced.tcp.outbound-client-hostname";
+    private static final String OUTBOUND_HOST_SETTING = "pekko.remote.artery.advanced.tcp.outbound-client-hostname";
 
-    private final Path folder;
+    private final Path directory;
     private final DemoNetwork network;
     private final DemoStore store;
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(2))
             .build();
-    private final List<NodeProcess> nodes = new ArrayList<>();
+    private final List<DemoNodeProcess> nodes = new ArrayList<>();
     private int lastNumber;
     private boolean isClosed;
 
-    /** A cluster without nodes whose logs go to {@code folder}, on a network and a store that it closes with itself. */
-    DemoCluster(Path folder, DemoNetwork network, DemoStore store) {
-        this.folder = folder;
+    /** A cluster without nodes whose logs go to {@code directory}, on a network and a store that it closes with itself. */
+    DemoCluster(Path directory, DemoNetwork network, DemoStore store) {
+        this.directory = directory;
         this.network = network;
         this.store = store;
     }
@@ -50,16 +50,16 @@ final class DemoCluster implements AutoCloseable {
      *
      * @throws IllegalStateException if one does not come up; the message says why
      */
-    List<NodeProcess> startThree() throws IOException, InterruptedException {
+    List<DemoNodeProcess> startInitialNodes() throws IOException, InterruptedException {
         writeToken();
-        NodeProcess first = launch(nextName(), List.of());
+        DemoNodeProcess first = launch(allocateNodeName(), List.of());
         awaitUp(first);
-        List<String> seed = List.of(first.up().join().cluster());
-        List<NodeProcess> others = List.of(launch(nextName(), seed), launch(nextName(), seed));
-        for (NodeProcess other : others) {
+        List<String> seed = List.of(first.startupFuture().join().cluster());
+        List<DemoNodeProcess> others = List.of(launch(allocateNodeName(), seed), launch(allocateNodeName(), seed));
+        for (DemoNodeProcess other : others) {
             awaitUp(other);
         }
-        return living();
+        return liveNodes();
     }
 
     /**
@@ -67,11 +67,11 @@ final class DemoCluster implements AutoCloseable {
      *
      * @throws IllegalStateException if it does not come up, or there are enough; the message says why
      */
-    NodeProcess startOne() throws IOException, InterruptedException {
-        if (living().size() >= MAX_NODES) {
-            throw new IllegalStateException(MAX_NODES + " nodes are enough for one machine");
+    DemoNodeProcess addNode() throws IOException, InterruptedException {
+        if (liveNodes().size() >= MAX_NODES) {
+            throw new IllegalStateException("The demo runs at most " + MAX_NODES + " nodes on one machine");
         }
-        return start(nextName());
+        return startNode(allocateNodeName());
     }
 
     /**
@@ -80,40 +80,40 @@ final class DemoCluster implements AutoCloseable {
      * @return the new processes
      * @throws IllegalStateException if one does not come up; the message says why
      */
-    List<NodeProcess> startAgainThoseThatEndedByThemselves() throws IOException, InterruptedException {
+    List<DemoNodeProcess> restartExitedNodes() throws IOException, InterruptedException {
         List<String> names = new ArrayList<>();
         synchronized (this) {
-            nodes.stream().filter(NodeProcess::hasEndedByItself).forEach(node -> names.add(node.name()));
-            nodes.removeIf(NodeProcess::hasEndedByItself);
+            nodes.stream().filter(DemoNodeProcess::hasExitedOnItsOwn).forEach(node -> names.add(node.name()));
+            nodes.removeIf(DemoNodeProcess::hasExitedOnItsOwn);
         }
-        List<NodeProcess> started = new ArrayList<>();
+        List<DemoNodeProcess> started = new ArrayList<>();
         for (String name : names) {
-            started.add(start(name));
+            started.add(startNode(name));
         }
         return started;
     }
 
-    private NodeProcess start(String name) throws IOException, InterruptedException {
-        List<String> seeds = living().stream()
-                .map(NodeProcess::up)
+    private DemoNodeProcess startNode(String name) throws IOException, InterruptedException {
+        List<String> seeds = liveNodes().stream()
+                .map(DemoNodeProcess::startupFuture)
                 .filter(up -> up.isDone() && !up.isCompletedExceptionally())
                 .map(up -> up.join().cluster())
                 .toList();
-        NodeProcess started = launch(name, seeds);
+        DemoNodeProcess started = launch(name, seeds);
         awaitUp(started);
         return started;
     }
 
     /** The file with the token of all nodes, a new one for each demo. */
     Path tokenFile() {
-        return folder.resolve("token");
+        return directory.resolve("token");
     }
 
     /** A temporary file is made so that only its owner reads it. */
     private void writeToken() throws IOException {
-        Path written = Files.createTempFile(Files.createDirectories(folder), "token", "");
-        Files.writeString(written, UUID.randomUUID() + "\n");
-        Files.move(written, tokenFile(), StandardCopyOption.REPLACE_EXISTING);
+        Path temporaryFile = Files.createTempFile(Files.createDirectories(directory), "token", "");
+        Files.writeString(temporaryFile, UUID.randomUUID() + "\n");
+        Files.move(temporaryFile, tokenFile(), StandardCopyOption.REPLACE_EXISTING);
     }
 
     /** The network between the nodes. */
@@ -122,12 +122,12 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /** Whether each living node shows exactly the living ones as members, all reachable. */
-    boolean isWhole() throws InterruptedException {
-        List<NodeProcess> living = living();
+    boolean isConverged() throws InterruptedException {
+        List<DemoNodeProcess> liveNodes = liveNodes();
         SortedSet<String> names = new TreeSet<>();
-        living.forEach(node -> names.add(node.name()));
-        for (NodeProcess node : living) {
-            Optional<DemoState> state = client(node).state();
+        liveNodes.forEach(node -> names.add(node.name()));
+        for (DemoNodeProcess node : liveNodes) {
+            Optional<DemoState> state = client(node).fetchState();
             if (state.isEmpty() || !state.get().reachableNames().equals(names)) {
                 return false;
             }
@@ -136,21 +136,21 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /** The nodes whose processes live. */
-    synchronized List<NodeProcess> living() {
-        return nodes.stream().filter(NodeProcess::isAlive).toList();
+    synchronized List<DemoNodeProcess> liveNodes() {
+        return nodes.stream().filter(DemoNodeProcess::isAlive).toList();
     }
 
     /** A client of one node's page. */
-    NodeClient client(NodeProcess node) {
-        return new NodeClient(http, node.up().join().page());
+    NodeClient client(DemoNodeProcess node) {
+        return new NodeClient(http, node.startupFuture().join().page());
     }
 
     /** The node on which the entity counter lives, as the first node says that knows. */
-    Optional<NodeProcess> owner() throws InterruptedException {
-        for (NodeProcess node : living()) {
+    Optional<DemoNodeProcess> findVisitsOwner() throws InterruptedException {
+        for (DemoNodeProcess node : liveNodes()) {
             Optional<String> owner =
-                    client(node).state().map(state -> state.visits().owner());
-            Optional<NodeProcess> found = living().stream()
+                    client(node).fetchState().map(state -> state.visits().owner());
+            Optional<DemoNodeProcess> found = liveNodes().stream()
                     .filter(candidate -> owner.isPresent() && candidate.name().equals(owner.get()))
                     .findFirst();
             if (found.isPresent()) {
@@ -163,14 +163,14 @@ final class DemoCluster implements AutoCloseable {
     /** Ends all nodes, by force where asking is not enough. */
     @Override
     public void close() {
-        List<NodeProcess> all;
+        List<DemoNodeProcess> all;
         synchronized (this) {
             isClosed = true;
             all = List.copyOf(nodes);
         }
-        all.forEach(NodeProcess::askToEnd);
+        all.forEach(DemoNodeProcess::requestStop);
         try {
-            all.forEach(node -> node.endWithin(END_LIMIT));
+            all.forEach(node -> node.awaitExitOrKill(STOP_TIMEOUT));
         } finally {
             network.close();
             store.close();
@@ -178,56 +178,60 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /** The name of a node that was not there before. A log of that name is of an earlier demo. */
-    private synchronized String nextName() throws IOException {
+    private synchronized String allocateNodeName() throws IOException {
         lastNumber++;
         String name = "n" + lastNumber;
-        Files.deleteIfExists(folder.resolve(name + ".log"));
+        Files.deleteIfExists(directory.resolve(name + ".log"));
         return name;
     }
 
-    private synchronized NodeProcess launch(String name, List<String> seeds) throws IOException {
+    private synchronized DemoNodeProcess launch(String name, List<String> seeds) throws IOException {
         if (isClosed) {
-            throw new IllegalStateException("the demo is ending");
+            throw new IllegalStateException("The demo is shutting down");
         }
-        Optional<Attachment> place = network.attach(name);
-        String port = place.map(at -> Integer.toString(at.port())).orElse("0");
-        List<String> flags = new ArrayList<>(store.flags());
+        Optional<Attachment> attachment = network.attach(name);
+        String port =
+                attachment.map(address -> Integer.toString(address.port())).orElse("0");
+        List<String> flags = new ArrayList<>(store.jvmFlags());
         flags.add("-Dmuster.web-token-file=" + tokenFile());
-        place.map(DemoCluster::flags).ifPresent(flags::addAll);
-        String data = folder.resolve("data").toString();
+        attachment.map(DemoCluster::addressFlags).ifPresent(flags::addAll);
+        String data = directory.resolve("data").toString();
         List<String> arguments =
                 List.of("--port", port, "--web", "0", "--data", data, "--seeds", String.join(",", seeds));
-        NodeProcess node = new NodeProcess(name, flags, arguments, folder);
+        DemoNodeProcess node = new DemoNodeProcess(name, flags, arguments, directory);
         nodes.add(node);
-        node.whenEnded(() -> tellOthers(node));
+        node.onExit(() -> reportExitToPeers(node));
         return node;
     }
 
     /** Who has started a process knows first that it has ended. */
-    private void tellOthers(NodeProcess ended) {
-        if (ended.up().isDone() && !ended.up().isCompletedExceptionally()) {
-            living().forEach(other -> other.tellEnded(ended.up().join()));
+    private void reportExitToPeers(DemoNodeProcess exited) {
+        if (exited.startupFuture().isDone() && !exited.startupFuture().isCompletedExceptionally()) {
+            liveNodes()
+                    .forEach(other ->
+                            other.notifyPeerExited(exited.startupFuture().join()));
         }
     }
 
     /** System properties count like a configuration file, so they say what the command line of a node cannot. */
-    private static List<String> flags(Attachment place) {
+    private static List<String> addressFlags(Attachment attachment) {
         return List.of(
-                "-Dmuster.host=" + place.host(),
-                "-Dmuster.bind-host=" + place.bindHost(),
-                "-Dmuster.bind-port=" + place.bindPort(),
-                "-D" + SOURCE + "=" + place.host());
+                "-Dmuster.host=" + attachment.host(),
+                "-Dmuster.bind-host=" + attachment.bindHost(),
+                "-Dmuster.bind-port=" + attachment.bindPort(),
+                "-D" + OUTBOUND_HOST_SETTING + "=" + attachment.host());
     }
 
-    private static void awaitUp(NodeProcess node) throws InterruptedException {
+    private static void awaitUp(DemoNodeProcess node) throws InterruptedException {
         try {
-            node.up().get(START_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            node.startupFuture().get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | CompletionException e) {
             Throwable cause = e.getCause();
             throw new IllegalStateException(cause == null ? e.toString() : cause.getMessage(), e);
         } catch (TimeoutException e) {
             throw new IllegalStateException(
-                    node.name() + " is not up after " + START_LIMIT.toSeconds() + " s; see " + node.log(), e);
+                    node.name() + " did not come up within " + START_TIMEOUT.toSeconds() + " s; see " + node.logFile(),
+                    e);
         }
     }
 }

@@ -24,17 +24,17 @@ final class DemoNetwork implements AutoCloseable {
     private static final long PROXY_SEED = 1;
 
     private final @Nullable FaultyNetwork network;
-    private final String lack;
+    private final String unavailableReason;
     private final SortedSet<String> attached = new TreeSet<>();
     private final SortedSet<String> isolated = new TreeSet<>();
 
-    private DemoNetwork(@Nullable FaultyNetwork network, String lack) {
+    private DemoNetwork(@Nullable FaultyNetwork network, String unavailableReason) {
         this.network = network;
-        this.lack = lack;
+        this.unavailableReason = unavailableReason;
     }
 
     /** Which network is wanted. */
-    enum Choice {
+    enum Mode {
         /** The first of the others that this machine can do. */
         AUTO,
         NFTABLES,
@@ -44,31 +44,31 @@ final class DemoNetwork implements AutoCloseable {
     }
 
     /** The best network of those wanted; plain loopback where the machine has none. */
-    static DemoNetwork open(Choice choice) {
-        if (choice == Choice.NONE) {
-            return none("the demo was started with --network none");
+    static DemoNetwork open(Mode mode) {
+        if (mode == Mode.NONE) {
+            return plainLoopback("the demo was started with --network none");
         }
-        List<String> lacks = new ArrayList<>();
-        if (choice != Choice.PROXY) {
+        List<String> reasons = new ArrayList<>();
+        if (mode != Mode.PROXY) {
             Optional<DemoNetwork> nftables =
-                    open("nftables", NftablesNetwork.unavailable(), NftablesNetwork::open, lacks);
+                    tryOpen("nftables", NftablesNetwork.unavailable(), NftablesNetwork::open, reasons);
             if (nftables.isPresent()) {
                 return nftables.get();
             }
         }
-        if (choice != Choice.NFTABLES) {
+        if (mode != Mode.NFTABLES) {
             Optional<DemoNetwork> proxy =
-                    open("a proxy", ProxyNetwork.unavailable(), () -> ProxyNetwork.open(PROXY_SEED), lacks);
+                    tryOpen("a proxy", ProxyNetwork.unavailable(), () -> ProxyNetwork.open(PROXY_SEED), reasons);
             if (proxy.isPresent()) {
                 return proxy.get();
             }
         }
-        return none(String.join("; and ", lacks));
+        return plainLoopback(String.join("; and ", reasons));
     }
 
     /** Plain loopback. */
-    static DemoNetwork none(String lack) {
-        return new DemoNetwork(null, lack);
+    static DemoNetwork plainLoopback(String unavailableReason) {
+        return new DemoNetwork(null, unavailableReason);
     }
 
     /** This one. */
@@ -76,31 +76,31 @@ final class DemoNetwork implements AutoCloseable {
         return new DemoNetwork(network, "");
     }
 
-    private interface Opening {
+    private interface NetworkFactory {
         FaultyNetwork open() throws IOException;
     }
 
-    private static Optional<DemoNetwork> open(
-            String name, Optional<String> unavailable, Opening opening, List<String> lacks) {
+    private static Optional<DemoNetwork> tryOpen(
+            String name, Optional<String> unavailable, NetworkFactory factory, List<String> reasons) {
         if (unavailable.isPresent()) {
-            lacks.add(name + " cannot be used, as " + unavailable.get());
+            reasons.add(name + " cannot be used, because " + unavailable.get());
             return Optional.empty();
         }
         try {
-            return Optional.of(of(opening.open()));
+            return Optional.of(of(factory.open()));
         } catch (IOException e) {
-            lacks.add(name + " cannot be used, as " + e.getMessage());
+            reasons.add(name + " cannot be used, because " + e.getMessage());
             return Optional.empty();
         }
     }
 
     /** Why nodes cannot be partitioned here, as a clause; empty if they can. */
-    Optional<String> lack() {
-        return network == null ? Optional.of(lack) : Optional.empty();
+    Optional<String> unavailableReason() {
+        return network == null ? Optional.of(unavailableReason) : Optional.empty();
     }
 
     /** By what it works, for a person. */
-    String means() {
+    String modeName() {
         return network == null ? "nothing" : network.mode().name().toLowerCase(Locale.ROOT);
     }
 
@@ -109,11 +109,11 @@ final class DemoNetwork implements AutoCloseable {
         if (network == null) {
             return Optional.empty();
         }
-        Attachment place = network.attach(name);
+        Attachment attachment = network.attach(name);
         if (attached.add(name)) {
-            isolated.forEach(other -> set(name, other, LinkState.CLEAR.cut()));
+            isolated.forEach(other -> setBothDirections(name, other, LinkState.CLEAR.cut()));
         }
-        return Optional.of(place);
+        return Optional.of(attachment);
     }
 
     /** Whether somebody is cut off. */
@@ -129,13 +129,13 @@ final class DemoNetwork implements AutoCloseable {
      */
     synchronized void isolate(String name) {
         if (network == null) {
-            throw new IllegalStateException("no partition on this machine: " + lack);
+            throw new IllegalStateException("Partitions are unavailable on this machine: " + unavailableReason);
         }
         // Before it is: if the machine fails half-way, what has been cut is healed.
         isolated.add(name);
         for (String other : attached) {
             if (!other.equals(name)) {
-                set(name, other, LinkState.CLEAR.cut());
+                setBothDirections(name, other, LinkState.CLEAR.cut());
             }
         }
     }
@@ -149,7 +149,7 @@ final class DemoNetwork implements AutoCloseable {
         for (String name : isolated) {
             for (String other : attached) {
                 if (!other.equals(name)) {
-                    set(name, other, LinkState.CLEAR);
+                    setBothDirections(name, other, LinkState.CLEAR);
                 }
             }
         }
@@ -163,18 +163,18 @@ final class DemoNetwork implements AutoCloseable {
         }
     }
 
-    private void set(String one, String other, LinkState state) {
+    private void setBothDirections(String first, String other, LinkState state) {
         if (network == null) {
-            throw new AssertionError("nothing is attached to plain loopback, but " + attached);
+            throw new AssertionError("Plain loopback must have no attached nodes, but has " + attached);
         }
         try {
-            network.set(new Direction(one, other), state);
-            network.set(new Direction(other, one), state);
+            network.set(new Direction(first, other), state);
+            network.set(new Direction(other, first), state);
         } catch (UncheckedIOException e) {
             Throwable cause = e.getCause();
-            String why = String.valueOf(cause == null ? e.getMessage() : cause.getMessage());
+            String reason = String.valueOf(cause == null ? e.getMessage() : cause.getMessage());
             throw new IllegalStateException(
-                    "the network between " + one + " and " + other + " cannot be changed: " + why, e);
+                    "Failed to change the link between " + first + " and " + other + ": " + reason, e);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.samples.demo;
 
-import dev.muster.faults.machine.Arguments;
-import dev.muster.harness.Jvm;
+import dev.muster.faults.machine.CommandLineParser;
+import dev.muster.harness.ChildJvm;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
@@ -21,7 +21,7 @@ public final class DemoNode {
     /** What whoever started the node writes when another one's process has ended, followed by that one's {@link NodeId}. */
     static final String ENDED = "ENDED";
 
-    private static final long CLOSING_SECONDS = 5;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
     private DemoNode() {}
 
@@ -32,37 +32,37 @@ public final class DemoNode {
      * @throws InterruptedException if the main thread is interrupted while the node runs
      */
     public static void main(String[] arguments) throws InterruptedException {
-        NodeOptions options = Arguments.readOrExit(new NodeOptions(), arguments);
-        CountDownLatch end = new CountDownLatch(1);
-        AtomicReference<@Nullable Node> running = new AtomicReference<>();
+        NodeOptions options = CommandLineParser.parseOrExit(new NodeOptions(), arguments);
+        CountDownLatch stopSignal = new CountDownLatch(1);
+        AtomicReference<@Nullable Node> runningNode = new AtomicReference<>();
         if (options.endsWithParent) {
-            followParent(running, end);
+            startParentWatcher(runningNode, stopSignal);
         }
-        AtomicReference<@Nullable DemoPages> served = new AtomicReference<>();
-        Node node = builder(options, System.getenv())
+        AtomicReference<@Nullable DemoPages> servedPages = new AtomicReference<>();
+        Node node = configureNode(options, System.getenv())
                 .entity(Counter.class, Counter::new)
                 .web(options.webPort(System.getenv()), (Node started, Routes routes) -> {
                     DemoPages pages = new DemoPages(started, options.name);
-                    pages.addTo(routes);
-                    served.set(pages);
+                    pages.registerRoutes(routes);
+                    servedPages.set(pages);
                 })
                 .startOrExit();
-        DemoPages pages = served.get();
+        DemoPages pages = servedPages.get();
         if (pages == null) {
-            throw new AssertionError("the node is up but was not asked for its pages");
+            throw new AssertionError("The node started without registering its web routes");
         }
         pages.announce();
-        running.set(node);
+        runningNode.set(node);
         NodeId self = node.self().node();
         System.out.println(READY + " " + self.address() + " " + node.webAddress() + " " + self);
         System.out.flush();
-        end.await();
+        stopSignal.await();
         pages.close();
         node.close();
     }
 
     /** What the command line does not say is left to the settings, but for the folder: that of the demo, if there is one. */
-    private static Node.Builder builder(NodeOptions options, Map<String, String> environment) {
+    private static Node.Builder configureNode(NodeOptions options, Map<String, String> environment) {
         Node.Builder builder = Node.named("demo");
         if (options.port != null) {
             builder.port(options.port);
@@ -70,11 +70,11 @@ public final class DemoNode {
         if (options.seeds != null) {
             builder.seeds(options.seeds.toArray(String[]::new));
         }
-        String demo = System.getProperty("muster.demo.folder");
+        String demoDirectory = System.getProperty("muster.demo.folder");
         if (options.data != null) {
             builder.data(options.data);
-        } else if (demo != null && !environment.containsKey("MUSTER_DATA")) {
-            builder.data(Path.of(demo, "data"));
+        } else if (demoDirectory != null && !environment.containsKey("MUSTER_DATA")) {
+            builder.data(Path.of(demoDirectory, "data"));
         }
         return builder;
     }
@@ -83,13 +83,13 @@ public final class DemoNode {
      * Takes what the parent writes to standard input. Ends the process soon after that has ended, even if closing the node hangs or it is still
      * starting.
      */
-    private static void followParent(AtomicReference<@Nullable Node> running, CountDownLatch end) {
+    private static void startParentWatcher(AtomicReference<@Nullable Node> runningNode, CountDownLatch stopSignal) {
         Thread watcher = new Thread(
                 () -> {
-                    Jvm.followParent(line -> heed(line, running.get()));
-                    end.countDown();
+                    ChildJvm.readParentLines(line -> onParentLine(line, runningNode.get()));
+                    stopSignal.countDown();
                     try {
-                        TimeUnit.SECONDS.sleep(CLOSING_SECONDS);
+                        TimeUnit.SECONDS.sleep(SHUTDOWN_TIMEOUT_SECONDS);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }
@@ -101,7 +101,7 @@ public final class DemoNode {
     }
 
     /** The parent sees at once that a process has ended, whatever proxy stands before the node. */
-    private static void heed(String line, @Nullable Node node) {
+    private static void onParentLine(String line, @Nullable Node node) {
         if (node != null) {
             node.membership().members().stream()
                     .map(Member::node)

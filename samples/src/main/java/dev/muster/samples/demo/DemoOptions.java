@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
         name = "muster demo",
         customSynopsis = "[--script] [--fresh] [--network auto|nftables|proxy|none] [--store sqlite|cassandra]")
 final class DemoOptions {
-    /** Whether the {@link Script} presses the keys, and no person. */
+    /** Whether the {@link ScriptedCheck} presses the keys, and no person. */
     @Option(names = "--script")
     boolean isScript;
 
@@ -17,8 +17,8 @@ final class DemoOptions {
     boolean isFresh;
 
     @Option(names = "--network")
-    DemoNetwork.Choice network = DemoNetwork.Choice.AUTO;
+    DemoNetwork.Mode network = DemoNetwork.Mode.AUTO;
 
     @Option(names = "--store")
-    DemoStore.Choice store = DemoStore.Choice.SQLITE;
+    DemoStore.Type store = DemoStore.Type.SQLITE;
 }

@@ -30,16 +30,16 @@ final class DemoPages implements AutoCloseable {
     static final String CLICKS = "clicks";
 
     /** A visit that is lost with its owner has no answer after this time; one that waits for a new owner may have. */
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
 
-    private static final int SHOWN_EVENTS = 40;
+    private static final int MAX_TIMELINE_EVENTS = 40;
 
     private final Node node;
     private final String name;
     private final CounterHandle clicks;
     private final Presence room;
     private final Presence nodes;
-    private final VisitsWatch watch;
+    private final VisitsPoller visitsPoller;
 
     DemoPages(Node node, String name) {
         this.node = node;
@@ -47,19 +47,19 @@ final class DemoPages implements AutoCloseable {
         this.clicks = node.counters().get(CLICKS);
         this.room = node.presence(ROOM);
         this.nodes = node.presence(NODES);
-        this.watch = VisitsWatch.start(node, this::nameOf);
+        this.visitsPoller = VisitsPoller.start(node, this::nameOf);
     }
 
-    void addTo(Routes routes) {
+    void registerRoutes(Routes routes) {
         routes.resource("/", "demo/index.html");
         routes.resource("/demo.css", "demo/demo.css");
         routes.resource("/demo.js", "demo/demo.js");
         routes.resource("/favicon.svg", "demo/favicon.svg");
-        routes.get("/api/state", request -> WebResponse.json(DemoState.toJson(state())));
-        routes.get("/api/visits", request -> visits(new Counter.Get()));
-        routes.post("/api/visits", request -> visits(new Counter.Add(1)));
-        routes.post("/api/clicks", request -> click());
-        routes.events("/api/events", () -> DemoState.toJson(state()), this::welcome);
+        routes.get("/api/state", request -> WebResponse.json(DemoState.toJson(currentState())));
+        routes.get("/api/visits", request -> askVisitsCounter(new Counter.Get()));
+        routes.post("/api/visits", request -> askVisitsCounter(new Counter.Add(1)));
+        routes.post("/api/clicks", request -> incrementClicks());
+        routes.events("/api/events", () -> DemoState.toJson(currentState()), this::joinRoom);
     }
 
     /** Tells the other nodes how this one is called and where its page is. */
@@ -73,85 +73,85 @@ final class DemoPages implements AutoCloseable {
 
     @Override
     public void close() {
-        watch.close();
+        visitsPoller.close();
     }
 
-    private WebResponse visits(Counter.Command<Long> command) {
+    private WebResponse askVisitsCounter(Counter.Command<Long> command) {
         try {
-            long total = node.entity(Counter.class, VisitsWatch.ID)
-                    .ask(command, PATIENCE)
+            long total = node.entity(Counter.class, VisitsPoller.ENTITY_ID)
+                    .ask(command, ASK_TIMEOUT)
                     .toCompletableFuture()
                     .join();
-            watch.heard(total);
+            visitsPoller.recordTotal(total);
             return WebResponse.json(DemoState.toJson(new DemoState.Total(total)));
         } catch (CompletionException e) {
             if (e.getCause() instanceof EntityException) {
                 return WebResponse.problem(
                         504,
-                        "no answer, so this visit may count or not: "
+                        "No reply from the counter, so the visit may or may not have been counted: "
                                 + e.getCause().getMessage());
             }
             throw e;
         }
     }
 
-    private WebResponse click() {
+    private WebResponse incrementClicks() {
         clicks.increment();
         return WebResponse.json(DemoState.toJson(new DemoState.Total(clicks.value())));
     }
 
-    private AutoCloseable welcome(WebRequest request) {
+    private AutoCloseable joinRoom(WebRequest request) {
         // The tab says the same wherever it connects, so it is known again when its node has died.
         String tab = request.query("tab")
-                .filter(said -> said.matches("[0-9a-f]{32}"))
+                .filter(id -> id.matches("[0-9a-f]{32}"))
                 .orElseGet(() -> UUID.randomUUID().toString());
-        return room.join(tab, Guest.of(request).metadata());
+        return room.join(tab, Guest.fromRequest(request).metadata());
     }
 
-    private DemoState state() {
+    private DemoState currentState() {
         List<Presence.Entry> directory = nodes.list();
         return new DemoState(
                 name,
-                watch.view(),
+                visitsPoller.snapshot(),
                 clicks.value(),
                 node.membership().members().stream()
-                        .map(member -> view(member, directory))
+                        .map(member -> toMemberView(member, directory))
                         .toList(),
-                present(),
-                lastEvents());
+                openTabs(),
+                recentEvents());
     }
 
-    private List<DemoState.Happening> lastEvents() {
+    private List<DemoState.TimelineEvent> recentEvents() {
         List<Event> events = node.timeline().since(0);
-        return events.subList(Math.max(0, events.size() - SHOWN_EVENTS), events.size()).stream()
-                .map(event ->
-                        new DemoState.Happening(event.sequence(), event.at().toString(), event.kind(), event.text()))
+        return events.subList(Math.max(0, events.size() - MAX_TIMELINE_EVENTS), events.size()).stream()
+                .map(event -> new DemoState.TimelineEvent(
+                        event.sequence(), event.at().toString(), event.kind(), event.text()))
                 .toList();
     }
 
     /** A tab whose node has died is at another before that one is removed; it is shown once, where it can be reached. */
-    private List<DemoState.Presence> present() {
-        Set<NodeId> reached = node.membership().members().stream()
+    private List<DemoState.Tab> openTabs() {
+        Set<NodeId> reachable = node.membership().members().stream()
                 .filter(Member::isReachable)
                 .map(Member::node)
                 .collect(Collectors.toSet());
         Map<String, Presence.Entry> tabs = new TreeMap<>();
         room.list()
-                .forEach(entry ->
-                        tabs.merge(entry.key(), entry, (one, other) -> reached.contains(other.node()) ? other : one));
-        return tabs.values().stream().map(this::present).toList();
+                .forEach(entry -> tabs.merge(
+                        entry.key(), entry, (first, second) -> reachable.contains(second.node()) ? second : first));
+        return tabs.values().stream().map(this::toTab).toList();
     }
 
-    private DemoState.Presence present(Presence.Entry entry) {
+    private DemoState.Tab toTab(Presence.Entry entry) {
         Map<String, String> metadata = entry.metadata();
-        return new DemoState.Presence(
+        return new DemoState.Tab(
                 entry.key(),
                 metadata.getOrDefault("name", entry.key()),
                 metadata.getOrDefault("colour", ""),
                 nameOf(entry.node()));
     }
 
-    private static DemoState.MemberView view(Member member, List<Presence.Entry> directory) {
+    private static DemoState.MemberView toMemberView(Member member, List<Presence.Entry> directory) {
         String address = member.node().address();
         String status = member.status().name().toLowerCase(Locale.ROOT);
         return directory.stream()
@@ -167,11 +167,11 @@ final class DemoPages implements AutoCloseable {
                 .orElseGet(() -> new DemoState.MemberView(address, address, status, member.isReachable(), "", 0));
     }
 
-    private String nameOf(NodeId wanted) {
+    private String nameOf(NodeId nodeId) {
         return nodes.list().stream()
-                .filter(entry -> entry.node().equals(wanted))
+                .filter(entry -> entry.node().equals(nodeId))
                 .map(Presence.Entry::key)
                 .findFirst()
-                .orElseGet(wanted::address);
+                .orElseGet(nodeId::address);
     }
 }

@@ -24,8 +24,8 @@ record DemoState(
         Visits visits,
         long clicks,
         List<MemberView> members,
-        List<Presence> present,
-        List<Happening> timeline) {
+        List<Tab> present,
+        List<TimelineEvent> timeline) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     /**
@@ -54,10 +54,10 @@ record DemoState(
      *
      * @param tab its identity, whichever node serves it
      * @param name how it is called
-     * @param colour its colour
+     * @param color its color
      * @param node the name of the node that serves it
      */
-    record Presence(String tab, String name, String colour, String node) {}
+    record Tab(String tab, String name, String colour, String node) {}
 
     /**
      * One event of the timeline.
@@ -67,7 +67,7 @@ record DemoState(
      * @param kind what kind of event
      * @param text one line
      */
-    record Happening(long sequence, String at, String kind, String text) {}
+    record TimelineEvent(long sequence, String at, String kind, String text) {}
 
     /** What a node answers to a click, or when asked for one counter. */
     record Total(long total) {}
@@ -90,7 +90,7 @@ record DemoState(
         try {
             return MAPPER.writeValueAsString(value);
         } catch (JsonProcessingException e) {
-            throw new UncheckedIOException("cannot write " + value, e);
+            throw new UncheckedIOException("Failed to serialize " + value + " as JSON", e);
         }
     }
 
@@ -103,7 +103,7 @@ record DemoState(
         try {
             return MAPPER.readValue(json, type);
         } catch (JsonProcessingException e) {
-            throw new UncheckedIOException("not a " + type.getSimpleName() + ": " + json, e);
+            throw new UncheckedIOException("Failed to parse a " + type.getSimpleName() + " from: " + json, e);
         }
     }
 }

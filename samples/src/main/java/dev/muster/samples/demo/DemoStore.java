@@ -1,7 +1,7 @@
 package dev.muster.samples.demo;
 
-import dev.muster.harness.Jvm;
-import dev.muster.harness.Output;
+import dev.muster.harness.ChildJvm;
+import dev.muster.harness.JvmOutputReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,13 +13,13 @@ interface DemoStore extends AutoCloseable {
     DemoStore FILE = List::of;
 
     /** What the JVM of each node is told. */
-    List<String> flags();
+    List<String> jvmFlags();
 
     @Override
     default void close() {}
 
     /** Kinds of stores. */
-    enum Choice {
+    enum Type {
         SQLITE,
         CASSANDRA
     }
@@ -27,40 +27,43 @@ interface DemoStore extends AutoCloseable {
     /**
      * Opens a store, which takes some seconds for Cassandra.
      *
-     * @param folder where it may keep data
+     * @param directory where it may keep data
      * @throws IllegalStateException if it does not start; the message says why
      */
-    static DemoStore open(Choice choice, Path folder) throws IOException {
-        return switch (choice) {
+    static DemoStore open(Type type, Path directory) throws IOException {
+        return switch (type) {
             case SQLITE -> FILE;
-            case CASSANDRA -> CassandraProcess.start(folder.resolve("cassandra"));
+            case CASSANDRA -> CassandraProcess.start(directory.resolve("cassandra"));
         };
     }
 
     /** A Cassandra of the demo's own, on a free port. */
-    record CassandraProcess(Jvm jvm, String address, String datacenter) implements DemoStore {
-        private static CassandraProcess start(Path data) throws IOException {
+    record CassandraProcess(ChildJvm jvm, String address, String datacenter) implements DemoStore {
+        private static CassandraProcess start(Path dataDirectory) throws IOException {
             String classPath = System.getProperty("muster.demo.cassandra", "");
             if (classPath.isEmpty()) {
-                throw new IllegalStateException("only ./muster demo --store cassandra knows where Cassandra is");
+                throw new IllegalStateException(
+                        "Cassandra is not on the class path; start the demo with ./muster demo --store cassandra");
             }
-            ProcessBuilder command = Jvm.command(
+            ProcessBuilder command = ChildJvm.processBuilder(
                     List.of("-Xmx32m", "-XX:+UseSerialGC"),
                     classPath,
                     "dev.muster.cassandra.Cassandra",
-                    List.of("--with-parent", "--port", "0", "--data", data.toString()));
-            CompletableFuture<String> first = new CompletableFuture<>();
-            Jvm jvm = Jvm.start("Cassandra", command, Output.lines(first::complete, () -> first.complete("")));
-            String[] words = first.join().split(" ", -1);
+                    List.of("--with-parent", "--port", "0", "--data", dataDirectory.toString()));
+            CompletableFuture<String> firstLine = new CompletableFuture<>();
+            ChildJvm jvm = ChildJvm.start(
+                    "Cassandra", command, JvmOutputReader.unlogged(firstLine::complete, () -> firstLine.complete("")));
+            String[] words = firstLine.join().split(" ", -1);
             if (words.length != 3) {
-                jvm.signalKill();
-                throw new IllegalStateException("Cassandra did not start; its log: " + data.resolve("cassandra.log"));
+                jvm.killWithoutWaiting();
+                throw new IllegalStateException(
+                        "Cassandra did not start; see " + dataDirectory.resolve("cassandra.log"));
             }
             return new CassandraProcess(jvm, words[1], words[2]);
         }
 
         @Override
-        public List<String> flags() {
+        public List<String> jvmFlags() {
             return List.of(
                     "-Dmuster.store=cassandra",
                     "-Dmuster.persistence.cassandra.schema=created",
@@ -71,7 +74,7 @@ interface DemoStore extends AutoCloseable {
         /** Its process ends when nobody speaks to it any more. */
         @Override
         public void close() {
-            jvm.askToEnd();
+            jvm.requestStop();
         }
     }
 }

@@ -14,9 +14,9 @@ import java.util.concurrent.Callable;
 /** Says whether this machine can build and run Muster. It needs nothing but the JDK, so it runs from its source. */
 public final class Doctor {
     private static final PrintStream OUT = System.out;
-    private static final long WANTED_BYTES = 1L << 30;
+    private static final long REQUIRED_FREE_BYTES = 1L << 30;
 
-    private int faults;
+    private int failures;
 
     private Doctor() {}
 
@@ -28,23 +28,23 @@ public final class Doctor {
     public static void main(String[] arguments) {
         Path root = Path.of(arguments.length == 0 ? "." : arguments[0]).toAbsolutePath();
         Doctor doctor = new Doctor();
-        doctor.check("java", () -> java());
-        doctor.check("loopback", () -> loopback());
-        doctor.check("disk", () -> disk(root));
-        doctor.check("wrapper", () -> wrapper(root));
-        System.exit(doctor.faults == 0 ? 0 : 1);
+        doctor.runCheck("java", () -> checkJavaVersion());
+        doctor.runCheck("loopback", () -> checkLoopback());
+        doctor.runCheck("disk", () -> checkDiskSpace(root));
+        doctor.runCheck("wrapper", () -> checkMavenWrapper(root));
+        System.exit(doctor.failures == 0 ? 0 : 1);
     }
 
-    private void check(String what, Callable<String> check) {
+    private void runCheck(String label, Callable<String> check) {
         try {
-            OUT.printf("  OK      %-9s %s%n", what, check.call());
+            OUT.printf("  OK      %-9s %s%n", label, check.call());
         } catch (Exception e) {
-            faults++;
-            OUT.printf("  WRONG   %-9s %s%n", what, e.getMessage());
+            failures++;
+            OUT.printf("  FAILED  %-9s %s%n", label, e.getMessage());
         }
     }
 
-    private static String java() throws IOException {
+    private static String checkJavaVersion() throws IOException {
         int version = Runtime.version().feature();
         if (version < 17) {
             throw new IOException("Java " + version + " is too old; set JAVA_HOME to a JDK 17 or later");
@@ -52,7 +52,7 @@ public final class Doctor {
         return Runtime.version() + " in " + System.getProperty("java.home");
     }
 
-    private static String loopback() throws IOException {
+    private static String checkLoopback() throws IOException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
         try (ServerSocket server = new ServerSocket(0, 1, loopback);
                 Socket client = new Socket(loopback, server.getLocalPort());
@@ -62,17 +62,17 @@ public final class Doctor {
         }
     }
 
-    private static String disk(Path root) throws IOException {
+    private static String checkDiskSpace(Path root) throws IOException {
         FileStore store = Files.getFileStore(root);
         long free = store.getUsableSpace();
-        if (free < WANTED_BYTES || !Files.isWritable(root)) {
+        if (free < REQUIRED_FREE_BYTES || !Files.isWritable(root)) {
             throw new IOException(
-                    "only " + (free >> 20) + " MiB free in " + root + ", or it is not writable; the build wants 1 GiB");
+                    "only " + (free >> 20) + " MiB free in " + root + ", or it is not writable; the build needs 1 GiB");
         }
         return (free >> 30) + " GiB free in " + root;
     }
 
-    private static String wrapper(Path root) throws IOException {
+    private static String checkMavenWrapper(Path root) throws IOException {
         for (String file : List.of("mvnw", ".mvn/wrapper/maven-wrapper.properties")) {
             if (!Files.isReadable(root.resolve(file))) {
                 throw new IOException(file + " is missing in " + root + "; run this from a complete checkout");
@@ -81,6 +81,6 @@ public final class Doctor {
         if (!Files.isExecutable(root.resolve("mvnw"))) {
             throw new IOException("mvnw is not executable; run chmod +x mvnw");
         }
-        return "mvnw is there";
+        return "mvnw is present and executable";
     }
 }

@@ -6,23 +6,23 @@ import java.util.Map;
 /**
  * One tab of a browser, as it introduces itself.
  *
- * @param name how it is called, 1 to {@value #MAX_NAME} characters without control characters
- * @param colour its colour, as {@code #rrggbb}
+ * @param name how it is called, 1 to {@value #MAX_NAME_LENGTH} characters without control characters
+ * @param color its color, as {@code #rrggbb}
  */
 record Guest(String name, String colour) {
-    static final int MAX_NAME = 24;
+    static final int MAX_NAME_LENGTH = 24;
 
-    private static final String NAMELESS = "Guest";
-    private static final String COLOURLESS = "#7a7f8c";
+    private static final String DEFAULT_NAME = "Guest";
+    private static final String DEFAULT_COLOR = "#7a7f8c";
 
-    /** The guest behind a request; a name or colour that is missing or odd is replaced, as a page must not fail for it. */
-    static Guest of(WebRequest request) {
-        String name = request.query("name").orElse(NAMELESS).strip().replaceAll("\\p{C}", "");
-        int[] characters = name.codePoints().limit(MAX_NAME).toArray();
-        String colour = request.query("colour").orElse(COLOURLESS);
+    /** The guest behind a request; a name or color that is missing or odd is replaced, as a page must not fail for it. */
+    static Guest fromRequest(WebRequest request) {
+        String name = request.query("name").orElse(DEFAULT_NAME).strip().replaceAll("\\p{C}", "");
+        int[] characters = name.codePoints().limit(MAX_NAME_LENGTH).toArray();
+        String color = request.query("colour").orElse(DEFAULT_COLOR);
         return new Guest(
-                characters.length == 0 ? NAMELESS : new String(characters, 0, characters.length),
-                colour.matches("#[0-9a-f]{6}") ? colour : COLOURLESS);
+                characters.length == 0 ? DEFAULT_NAME : new String(characters, 0, characters.length),
+                color.matches("#[0-9a-f]{6}") ? color : DEFAULT_COLOR);
     }
 
     Map<String, String> metadata() {

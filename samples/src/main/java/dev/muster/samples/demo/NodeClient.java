@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** Speaks to the page of one node as a browser would. Thread safe. */
 final class NodeClient {
-    private static final Duration PATIENCE = Duration.ofSeconds(12);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(12);
 
     private final HttpClient http;
     private final URI page;
@@ -26,7 +26,7 @@ final class NodeClient {
     }
 
     /** How a click was answered. */
-    enum Answer {
+    enum ClickResult {
         ACKNOWLEDGED,
         /** Sent, but not acknowledged: it may count or not. */
         IN_DOUBT,
@@ -35,28 +35,28 @@ final class NodeClient {
     }
 
     /** Clicks on the counter of that name, {@code visits} or {@code clicks}. */
-    Answer click(String counter) throws InterruptedException {
-        HttpRequest request = request("/api/" + counter)
+    ClickResult click(String counter) throws InterruptedException {
+        HttpRequest request = newRequest("/api/" + counter)
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build();
         try {
             HttpResponse<Void> response = http.send(request, BodyHandlers.discarding());
-            return response.statusCode() == 200 ? Answer.ACKNOWLEDGED : Answer.IN_DOUBT;
+            return response.statusCode() == 200 ? ClickResult.ACKNOWLEDGED : ClickResult.IN_DOUBT;
         } catch (ConnectException e) {
-            return Answer.NOT_SENT;
+            return ClickResult.NOT_SENT;
         } catch (IOException e) {
-            return Answer.IN_DOUBT;
+            return ClickResult.IN_DOUBT;
         }
     }
 
     /** The entity counter, asked through this node. */
-    Optional<Long> visits() throws InterruptedException {
+    Optional<Long> fetchVisits() throws InterruptedException {
         return get("/api/visits")
                 .map(json -> DemoState.fromJson(json, DemoState.Total.class).total());
     }
 
     /** What the node's page shows. */
-    Optional<DemoState> state() throws InterruptedException {
+    Optional<DemoState> fetchState() throws InterruptedException {
         return get("/api/state").map(json -> DemoState.fromJson(json, DemoState.class));
     }
 
@@ -67,20 +67,20 @@ final class NodeClient {
      */
     InputStream openTab(String name) throws IOException, InterruptedException {
         String query = "?colour=%234f46e5&name=" + URLEncoder.encode(name, StandardCharsets.UTF_8);
-        return http.send(request("/api/events" + query).build(), BodyHandlers.ofInputStream())
+        return http.send(newRequest("/api/events" + query).build(), BodyHandlers.ofInputStream())
                 .body();
     }
 
     private Optional<String> get(String path) throws InterruptedException {
         try {
-            HttpResponse<String> response = http.send(request(path).build(), BodyHandlers.ofString());
+            HttpResponse<String> response = http.send(newRequest(path).build(), BodyHandlers.ofString());
             return response.statusCode() == 200 ? Optional.of(response.body()) : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
         }
     }
 
-    private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(page.resolve(path)).timeout(PATIENCE);
+    private HttpRequest.Builder newRequest(String path) {
+        return HttpRequest.newBuilder(page.resolve(path)).timeout(REQUEST_TIMEOUT);
     }
 }

@@ -33,40 +33,42 @@ final class NodeOptions {
 
     /** What the page calls the node. */
     @Option(names = "--name")
-    void name(String value) {
+    void setName(String value) {
         if (!value.matches("[A-Za-z0-9._-]{1,32}")) {
             throw new IllegalArgumentException(
-                    "--name wants 1 to 32 letters, digits, dots or dashes, was '" + value + "'");
+                    "--name must be 1 to 32 letters, digits, dots, underscores or dashes, was '" + value + "'");
         }
         name = value;
     }
 
     /** The port for members; 0 takes a free one. */
     @Option(names = "--port")
-    void port(String value) {
-        port = portOf("--port", value);
+    void setPort(String value) {
+        port = parsePort("--port", value);
     }
 
     /** Members to join through, as {@code host:port}; none forms a new cluster. */
     @Option(names = "--seeds")
-    void seeds(String value) {
+    void setSeeds(String value) {
         seeds = value.isEmpty() ? List.of() : List.of(value.split(",", -1));
     }
 
     @Option(names = "--web")
-    void web(String value) {
-        web = portOf("--web", value);
+    void setWebPort(String value) {
+        web = parsePort("--web", value);
     }
 
     /** The port of the page: that of the command line, or else of {@code MUSTER_WEB_PORT}, or else a free one, as for 0. */
     int webPort(Map<String, String> environment) {
-        String set = environment.getOrDefault("MUSTER_WEB_PORT", "");
-        return web != null ? web : set.isBlank() ? 0 : portOf("MUSTER_WEB_PORT", set.strip());
+        String fromEnvironment = environment.getOrDefault("MUSTER_WEB_PORT", "");
+        return web != null
+                ? web
+                : fromEnvironment.isBlank() ? 0 : parsePort("MUSTER_WEB_PORT", fromEnvironment.strip());
     }
 
-    private static int portOf(String option, String value) {
+    private static int parsePort(String option, String value) {
         if (!value.matches("[0-9]{1,5}") || Integer.parseInt(value) > 65_535) {
-            throw new IllegalArgumentException(option + " wants a port between 0 and 65535, was '" + value + "'");
+            throw new IllegalArgumentException(option + " must be a port between 0 and 65535, was '" + value + "'");
         }
         return Integer.parseInt(value);
     }

@@ -47,7 +47,7 @@ public final class Concert extends EventSourcedEntity<Concert, Map<String, Strin
                 Sell.class,
                 sell -> persist(new Sold(sell.order(), sell.customer(), seatsOf(sell.order())))
                         .thenDone());
-        on(Taken.class, asked -> reply(state()));
+        on(Taken.class, request -> reply(state()));
     }
 
     private SortedSet<String> seatsOf(String order) {
@@ -58,8 +58,8 @@ public final class Concert extends EventSourcedEntity<Concert, Map<String, Strin
     }
 
     @Override
-    protected Map<String, String> apply(Map<String, String> taken, Event event) {
-        TreeMap<String, String> next = new TreeMap<>(taken);
+    protected Map<String, String> apply(Map<String, String> orderBySeat, Event event) {
+        TreeMap<String, String> next = new TreeMap<>(orderBySeat);
         if (event instanceof Held held) {
             held.seats().forEach(seat -> next.put(seat, held.order()));
         } else if (event instanceof Freed freed) {

@@ -40,6 +40,6 @@ public final class Customer extends DurableEntity<Customer, Customer.Account> {
             tickets.add(add.ticket());
             return save(new Account(state().cents(), tickets)).thenReply(account -> account);
         });
-        on(Show.class, asked -> reply(state()));
+        on(Show.class, request -> reply(state()));
     }
 }

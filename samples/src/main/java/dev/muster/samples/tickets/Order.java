@@ -7,7 +7,7 @@ import java.util.SortedSet;
 
 /** Holds seats until the customer checks out, for ten minutes at most; then takes the money and sells them. All of it, or nothing. */
 public final class Order extends Workflow<Order, Order.Plan> {
-    private static final Duration HOLD = Duration.ofMinutes(10);
+    private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(10);
 
     /** What a customer wants. */
     public record Plan(String customer, String concert, SortedSet<String> seats, long cents) {}
@@ -19,7 +19,7 @@ public final class Order extends Workflow<Order, Order.Plan> {
     public Order() {
         step("hold", plan -> ask(Concert.class, plan.concert(), new Concert.Hold(id(), plan.seats())))
                 .undo(plan -> ask(Concert.class, plan.concert(), new Concert.Free(id())));
-        waitFor("check out", CheckOut.class).within(HOLD);
+        waitFor("check out", CheckOut.class).within(HOLD_TIMEOUT);
         step("pay", plan -> ask(Customer.class, plan.customer(), new Customer.Pay(plan.cents())))
                 .undo(plan -> ask(Customer.class, plan.customer(), new Customer.Deposit(plan.cents())));
         step("sell", plan -> ask(Concert.class, plan.concert(), new Concert.Sell(id(), plan.customer())));

@@ -19,15 +19,15 @@ public final class TicketShop {
     private TicketShop() {}
 
     /** A node that has all of the shop, to be started. */
-    public static Node.Builder node() {
+    public static Node.Builder nodeBuilder() {
         return Node.named("tickets")
                 .entity(Concert.class, Concert::new)
                 .entity(Customer.class, Customer::new)
                 .entity(Order.class, Order::new)
-                .consumer("tickets", Concert.class, (event, to) -> {
+                .consumer("tickets", Concert.class, (event, sender) -> {
                     if (!event.isGap() && event.event() instanceof Concert.Sold sold) {
                         sold.seats()
-                                .forEach(seat -> to.send(
+                                .forEach(seat -> sender.send(
                                         Customer.class,
                                         sold.customer(),
                                         new Customer.AddTicket(event.entityId() + " " + seat)));
@@ -39,49 +39,53 @@ public final class TicketShop {
     public static void main(String[] arguments) {
         int port = arguments.length == 0 ? 8090 : Integer.parseInt(arguments[0]);
         Path data = Path.of(System.getProperty("muster.demo.folder", "data")).resolve("tickets");
-        Node node = node().data(data).web(port, TicketShop::pages).startOrExit();
+        Node node =
+                nodeBuilder().data(data).web(port, TicketShop::registerRoutes).startOrExit();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
-        String at = node.webAddress().toString();
+        String baseUrl = node.webAddress().toString();
         System.out.println("The shop is open. For example:");
         List.of(
                         "customers/ann/deposit?cents=10000",
                         "orders/1?customer=ann&concert=jazz&seats=A1,A2",
                         "orders/1/checkout")
-                .forEach(path -> System.out.println("  curl -X POST '" + at + "/" + path + "'"));
-        System.out.println("  curl " + at + "/orders/1");
-        System.out.println("  curl " + at + "/customers/ann");
+                .forEach(path -> System.out.println("  curl -X POST '" + baseUrl + "/" + path + "'"));
+        System.out.println("  curl " + baseUrl + "/orders/1");
+        System.out.println("  curl " + baseUrl + "/customers/ann");
     }
 
-    static void pages(Node node, Routes routes) {
+    static void registerRoutes(Node node, Routes routes) {
         routes.post(
                 "/customers/{id}/deposit",
-                request -> answer(
-                        customer(node, request), new Customer.Deposit(Long.parseLong(required(request, "cents")))));
-        routes.get("/customers/{id}", request -> answer(customer(node, request), new Customer.Show()));
+                request -> askAndRespond(
+                        customer(node, request),
+                        new Customer.Deposit(Long.parseLong(requiredQueryParameter(request, "cents")))));
+        routes.get("/customers/{id}", request -> askAndRespond(customer(node, request), new Customer.Show()));
         routes.post("/orders/{id}", request -> {
-            TreeSet<String> seats =
-                    new TreeSet<>(List.of(required(request, "seats").split(",")));
-            return answer(
+            TreeSet<String> seats = new TreeSet<>(
+                    List.of(requiredQueryParameter(request, "seats").split(",")));
+            return askAndRespond(
                     order(node, request),
                     Order.start(new Order.Plan(
-                            required(request, "customer"),
-                            required(request, "concert"),
+                            requiredQueryParameter(request, "customer"),
+                            requiredQueryParameter(request, "concert"),
                             seats,
                             seats.size() * PRICE_CENTS)));
         });
-        routes.get("/orders/{id}", request -> answer(order(node, request), Order.status()));
+        routes.get("/orders/{id}", request -> askAndRespond(order(node, request), Order.status()));
         routes.post("/orders/{id}/checkout", request -> {
-            WebResponse taken = answer(order(node, request), new Order.CheckOut());
-            return taken.status() == 200 ? answer(order(node, request), Order.end()) : taken;
+            WebResponse checkOutResponse = askAndRespond(order(node, request), new Order.CheckOut());
+            return checkOutResponse.status() == 200
+                    ? askAndRespond(order(node, request), Order.end())
+                    : checkOutResponse;
         });
     }
 
     /** What an entity refuses is the customer's to know. */
-    private static <E extends Entity<E>> WebResponse answer(EntityRef<E> entity, Request<E, ?> request) {
+    private static <E extends Entity<E>> WebResponse askAndRespond(EntityRef<E> entity, Request<E, ?> request) {
         try {
             return WebResponse.text(entity.await(request) + "\n");
-        } catch (RequestRejected refused) {
-            return WebResponse.problem(409, String.valueOf(refused.getMessage()));
+        } catch (RequestRejected rejected) {
+            return WebResponse.problem(409, String.valueOf(rejected.getMessage()));
         }
     }
 
@@ -93,7 +97,8 @@ public final class TicketShop {
         return node.entity(Order.class, request.parameter("id"));
     }
 
-    private static String required(WebRequest request, String name) {
-        return request.query(name).orElseThrow(() -> new IllegalArgumentException("[" + name + "] is missing"));
+    private static String requiredQueryParameter(WebRequest request, String name) {
+        return request.query(name)
+                .orElseThrow(() -> new IllegalArgumentException("The query parameter [" + name + "] is missing"));
     }
 }

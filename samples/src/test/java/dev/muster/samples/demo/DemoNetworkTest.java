@@ -28,7 +28,7 @@ class DemoNetworkTest {
     private final DemoNetwork network = DemoNetwork.of(noted);
 
     @Test
-    void one_node_is_cut_off_from_all_others_both_ways_and_healed() throws Exception {
+    void isolate_cuts_both_directions_and_heal_restores_them() throws Exception {
         for (String name : List.of("n1", "n2", "n3")) {
             network.attach(name);
         }
@@ -45,7 +45,7 @@ class DemoNetworkTest {
     }
 
     @Test
-    void a_node_that_comes_during_a_partition_is_on_the_side_of_the_many() throws Exception {
+    void a_node_attached_during_a_partition_joins_the_majority_side() throws Exception {
         network.attach("n1");
         network.attach("n2");
         network.isolate("n1");
@@ -59,7 +59,7 @@ class DemoNetworkTest {
     }
 
     @Test
-    void a_partition_that_fails_half_way_is_told_and_healed() throws Exception {
+    void a_partition_that_fails_halfway_is_reported_and_can_be_healed() throws Exception {
         for (String name : List.of("n1", "n2", "n3")) {
             network.attach(name);
         }
@@ -67,7 +67,7 @@ class DemoNetworkTest {
 
         assertThatThrownBy(() -> network.isolate("n2"))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("the network between n2 and n3 cannot be changed: no more rules");
+                .hasMessage("Failed to change the link between n2 and n3: no more rules");
         assertThat(noted.cut).isNotEmpty();
         noted.refused = null;
         network.heal();
@@ -76,32 +76,33 @@ class DemoNetworkTest {
     }
 
     @Test
-    void the_network_ends_with_the_demo() {
+    void closing_the_demo_network_closes_the_underlying_network() {
         network.close();
 
         assertThat(noted.isClosed).isTrue();
     }
 
     @Test
-    void plain_loopback_has_no_places_and_cannot_be_partitioned() throws Exception {
-        try (DemoNetwork none = DemoNetwork.open(DemoNetwork.Choice.NONE)) {
+    void plain_loopback_has_no_attachments_and_cannot_be_partitioned() throws Exception {
+        try (DemoNetwork none = DemoNetwork.open(DemoNetwork.Mode.NONE)) {
             assertThat(none.attach("n1")).isEmpty();
-            assertThat(none.lack()).contains("the demo was started with --network none");
+            assertThat(none.unavailableReason()).contains("the demo was started with --network none");
             assertThatThrownBy(() -> none.isolate("n1"))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessage("no partition on this machine: the demo was started with --network none");
+                    .hasMessage("Partitions are unavailable on this machine: the demo was started with --network none");
         }
     }
 
     @Test
-    void the_key_for_a_partition_says_what_the_machine_lacks(@TempDir Path folder) throws Exception {
+    void the_partition_key_prints_why_partitions_are_unavailable(@TempDir Path folder) throws Exception {
         ByteArrayOutputStream said = new ByteArrayOutputStream();
-        try (DemoCluster cluster = new DemoCluster(folder, DemoNetwork.none("it has no wires"), DemoStore.FILE)) {
-            new Partition(cluster, new PrintStream(said, true, StandardCharsets.UTF_8)).begin();
+        try (DemoCluster cluster =
+                new DemoCluster(folder, DemoNetwork.plainLoopback("it has no wires"), DemoStore.FILE)) {
+            new PartitionController(cluster, new PrintStream(said, true, StandardCharsets.UTF_8)).isolateVisitsOwner();
         }
 
         assertThat(said.toString(StandardCharsets.UTF_8).lines())
-                .containsExactly("  no partition on this machine: it has no wires");
+                .containsExactly("  partitions are unavailable on this machine: it has no wires");
     }
 
     /** A network that notes what is cut. */

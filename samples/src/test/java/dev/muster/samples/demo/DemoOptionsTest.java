@@ -3,22 +3,22 @@ package dev.muster.samples.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.faults.machine.Arguments;
+import dev.muster.faults.machine.CommandLineParser;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DemoOptionsTest {
     @Test
-    void a_person_goes_on_counting_on_the_best_network() {
-        assertThat(Arguments.read(new DemoOptions()))
+    void defaults_are_interactive_with_existing_data_and_automatic_network() {
+        assertThat(CommandLineParser.parse(new DemoOptions()))
                 .extracting("isScript", "isFresh", "network", "store")
-                .containsExactly(false, false, DemoNetwork.Choice.AUTO, DemoStore.Choice.SQLITE);
+                .containsExactly(false, false, DemoNetwork.Mode.AUTO, DemoStore.Type.SQLITE);
     }
 
     @Test
     void all_options_are_read() {
-        assertThat(Arguments.read(
+        assertThat(CommandLineParser.parse(
                         new DemoOptions(),
                         "--script",
                         "--fresh",
@@ -28,7 +28,7 @@ class DemoOptionsTest {
                         "cassandra",
                         "--script"))
                 .extracting("isScript", "isFresh", "network", "store")
-                .containsExactly(true, true, DemoNetwork.Choice.PROXY, DemoStore.Choice.CASSANDRA);
+                .containsExactly(true, true, DemoNetwork.Mode.PROXY, DemoStore.Type.CASSANDRA);
     }
 
     @ParameterizedTest
@@ -40,10 +40,10 @@ class DemoOptionsTest {
                 "--store oracle  | option '--store': expected one of [SQLITE, CASSANDRA] (case-insensitive) but was 'oracle'",
                 "--colour        | Unknown option: '--colour'",
             })
-    void nonsense_is_refused_with_its_reason(String line, String reason) {
+    void invalid_arguments_are_rejected_with_a_reason(String line, String reason) {
         String[] arguments = line.split(" ", -1);
 
-        assertThatThrownBy(() -> Arguments.read(new DemoOptions(), arguments))
+        assertThatThrownBy(() -> CommandLineParser.parse(new DemoOptions(), arguments))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(reason);
     }

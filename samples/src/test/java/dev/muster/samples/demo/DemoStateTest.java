@@ -13,16 +13,16 @@ class DemoStateTest {
             new DemoState.Visits(7, "n2", true),
             3,
             List.of(new DemoState.MemberView("n1", "127.0.0.1:1", "up", true, "http://127.0.0.1:2", 42)),
-            List.of(new DemoState.Presence("s", "</script>\"", "#0f766e", "n1")),
-            List.of(new DemoState.Happening(1, "2026-11-24T00:00:00Z", "owner", "visits lives on n2")));
+            List.of(new DemoState.Tab("s", "</script>\"", "#0f766e", "n1")),
+            List.of(new DemoState.TimelineEvent(1, "2026-11-24T00:00:00Z", "owner", "visits lives on n2")));
 
     @Test
-    void what_is_written_can_be_read() {
+    void the_state_survives_a_json_round_trip() {
         assertThat(DemoState.fromJson(DemoState.toJson(STATE), DemoState.class)).isEqualTo(STATE);
     }
 
     @Test
-    void the_document_has_the_names_that_the_page_reads() {
+    void the_json_has_the_field_names_that_the_page_reads() {
         assertThat(DemoState.toJson(STATE))
                 .contains("\"visits\":{\"total\":7,\"owner\":\"n2\",\"answering\":true}", "\"clicks\":3")
                 .contains("\"web\":\"http://127.0.0.1:2\"", "\"reachable\":true", "\"tab\":\"s\"")
@@ -31,7 +31,7 @@ class DemoStateTest {
     }
 
     @Test
-    void something_else_is_refused() {
+    void invalid_json_is_rejected() {
         assertThatThrownBy(() -> DemoState.fromJson("<html>", DemoState.class))
                 .isInstanceOf(UncheckedIOException.class);
     }

@@ -21,23 +21,23 @@ class LaunchScriptTest {
     private Path home;
 
     @Test
-    void an_unknown_command_is_named_with_the_usage() throws Exception {
+    void an_unknown_command_prints_its_name_and_the_usage() throws Exception {
         Result result = muster(Map.of(), "bogus");
 
         assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.text()).contains("there is no command 'bogus'", "usage: muster COMMAND");
+        assertThat(result.text()).contains("unknown command 'bogus'", "usage: muster COMMAND");
     }
 
     @Test
-    void ctl_names_what_it_knows() throws Exception {
+    void ctl_lists_its_commands() throws Exception {
         Result result = muster(Map.of(), "ctl", "tables");
 
         assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.text()).contains("ctl knows 'schema', 'journal' and 'cluster'");
+        assertThat(result.text()).contains("unknown ctl command 'tables'; use 'schema', 'journal', 'cluster'");
     }
 
     @Test
-    void an_old_java_is_refused_in_one_sentence() throws Exception {
+    void an_old_java_is_rejected_in_one_sentence() throws Exception {
         fakeJava("openjdk version \\\"11.0.2\\\" 2019-01-15");
 
         Result result = muster(Map.of("JAVA_HOME", home.toString()), "demo");
@@ -50,7 +50,7 @@ class LaunchScriptTest {
     }
 
     @Test
-    void java_8_is_refused_too() throws Exception {
+    void java_8_is_rejected_too() throws Exception {
         fakeJava("java version \\\"1.8.0_402\\\"");
 
         Result result = muster(Map.of("JAVA_HOME", home.toString()), "doctor");
@@ -60,11 +60,11 @@ class LaunchScriptTest {
     }
 
     @Test
-    void a_wrong_java_home_is_refused_in_one_sentence() throws Exception {
+    void an_invalid_java_home_is_rejected_in_one_sentence() throws Exception {
         Result result = muster(Map.of("JAVA_HOME", home.toString()), "demo");
 
         assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.text().lines()).singleElement().asString().contains("there is no bin/java in it");
+        assertThat(result.text().lines()).singleElement().asString().contains("it does not contain bin/java");
     }
 
     private void fakeJava(String versionLine) throws IOException {

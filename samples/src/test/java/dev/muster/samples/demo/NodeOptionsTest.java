@@ -3,7 +3,7 @@ package dev.muster.samples.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.faults.machine.Arguments;
+import dev.muster.faults.machine.CommandLineParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NodeOptionsTest {
     @Test
     void all_options_are_read() {
-        NodeOptions options = Arguments.read(
+        NodeOptions options = CommandLineParser.parse(
                 new NodeOptions(),
                 "--name",
                 "n1",
@@ -36,14 +36,14 @@ class NodeOptionsTest {
     }
 
     @Test
-    void the_last_of_a_repeated_option_counts() {
-        assertThat(Arguments.read(new NodeOptions(), "--data", "a", "--data", "b").data)
+    void the_last_value_of_a_repeated_option_wins() {
+        assertThat(CommandLineParser.parse(new NodeOptions(), "--data", "a", "--data", "b").data)
                 .isEqualTo(Path.of("b"));
     }
 
     @Test
-    void what_the_command_line_does_not_say_is_left_to_the_settings() {
-        NodeOptions options = Arguments.read(new NodeOptions(), "--name", "n1");
+    void omitted_options_fall_back_to_the_settings() {
+        NodeOptions options = CommandLineParser.parse(new NodeOptions(), "--name", "n1");
 
         assertThat(options)
                 .extracting("name", "port", "seeds", "web", "data", "endsWithParent")
@@ -53,31 +53,33 @@ class NodeOptionsTest {
     }
 
     @Test
-    void no_seeds_are_said_by_an_empty_value() {
-        assertThat(Arguments.read(new NodeOptions(), "--seeds", "").seeds).isEmpty();
+    void an_empty_seeds_value_means_no_seeds() {
+        assertThat(CommandLineParser.parse(new NodeOptions(), "--seeds", "").seeds)
+                .isEmpty();
     }
 
     @Test
-    void an_argument_that_begins_with_an_at_sign_is_text(@TempDir Path folder) throws IOException {
+    void an_argument_starting_with_an_at_sign_is_not_expanded(@TempDir Path folder) throws IOException {
         String argument = "@" + Files.writeString(folder.resolve("file"), "other");
 
-        assertThat(Arguments.read(new NodeOptions(), "--data", argument).data).isEqualTo(Path.of(argument));
+        assertThat(CommandLineParser.parse(new NodeOptions(), "--data", argument).data)
+                .isEqualTo(Path.of(argument));
     }
 
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
-                "--port 65536  | --port wants a port between 0 and 65535, was '65536'",
-                "--web x       | --web wants a port between 0 and 65535, was 'x'",
-                "--name a/b    | --name wants 1 to 32 letters, digits, dots or dashes, was 'a/b'",
+                "--port 65536  | --port must be a port between 0 and 65535, was '65536'",
+                "--web x       | --web must be a port between 0 and 65535, was 'x'",
+                "--name a/b    | --name must be 1 to 32 letters, digits, dots, underscores or dashes, was 'a/b'",
                 "--seeds       | Missing required parameter for option '--seeds'",
                 "--colour red  | Unknown options: '--colour'",
             })
-    void nonsense_is_refused_with_its_reason(String line, String reason) {
+    void invalid_arguments_are_rejected_with_a_reason(String line, String reason) {
         String[] arguments = line.split(" ", -1);
 
-        assertThatThrownBy(() -> Arguments.read(new NodeOptions(), arguments))
+        assertThatThrownBy(() -> CommandLineParser.parse(new NodeOptions(), arguments))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(reason);
     }

@@ -26,7 +26,7 @@ class PageTest {
     }
 
     @Test
-    void nothing_comes_from_elsewhere() {
+    void the_page_loads_no_external_resources() {
         assertThat(html + script + read("demo.css")).doesNotContainPattern("(https?:)?//[a-z0-9-]+\\.[a-z]");
     }
 
@@ -36,14 +36,14 @@ class PageTest {
     }
 
     @Test
-    void every_element_the_script_asks_for_is_on_the_page() {
+    void every_element_that_the_script_uses_exists_on_the_page() {
         assertThat(ELEMENT_BY_ID.matcher(script).results().map(found -> found.group(1)))
                 .hasSizeGreaterThan(8)
                 .allMatch(id -> html.contains("id=\"" + id + "\""));
     }
 
     @Test
-    void changes_are_announced_politely_and_the_language_is_known() {
+    void the_page_has_polite_live_regions_and_declares_its_language() {
         assertThat(html).contains("<html lang=\"en\">", "aria-live=\"polite\"", "name=\"viewport\"");
     }
 

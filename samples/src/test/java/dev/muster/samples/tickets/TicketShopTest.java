@@ -22,8 +22,8 @@ class TicketShopTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 
     @Test
-    void an_order_takes_the_money_and_gives_the_tickets(@TempDir Path data) {
-        try (Node node = TicketShop.node().data(data).start()) {
+    void an_order_charges_the_customer_and_delivers_the_tickets(@TempDir Path data) {
+        try (Node node = TicketShop.nodeBuilder().data(data).start()) {
             var ann = node.entity(Customer.class, "ann");
             ann.await(new Customer.Deposit(10_000));
             var order = node.entity(Order.class, "1");
@@ -39,8 +39,11 @@ class TicketShopTest {
     }
 
     @Test
-    void a_customer_reads_why_an_order_is_refused(@TempDir Path data) throws Exception {
-        try (Node node = TicketShop.node().data(data).web(0, TicketShop::pages).start()) {
+    void the_response_explains_why_an_order_is_rejected(@TempDir Path data) throws Exception {
+        try (Node node = TicketShop.nodeBuilder()
+                .data(data)
+                .web(0, TicketShop::registerRoutes)
+                .start()) {
             URI checkout = node.webAddress().resolve("/orders/1/checkout");
             HttpRequest request = HttpRequest.newBuilder(checkout)
                     .POST(BodyPublishers.noBody())
@@ -49,7 +52,7 @@ class TicketShopTest {
             HttpResponse<String> response = HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
 
             assertThat(response.statusCode()).isEqualTo(409);
-            assertThat(response.body()).contains("Order [1] does not wait at the step [check out]");
+            assertThat(response.body()).contains("Order [1] is not waiting for a signal at the step [check out]");
         }
     }
 }

@@ -29,14 +29,14 @@ public final class PipeCalls {
                 }
                 onComplete.accept(value, null);
             });
-        } catch (Overloaded refused) {
-            onComplete.accept(null, refused);
+        } catch (Overloaded rejected) {
+            onComplete.accept(null, rejected);
             return () -> {};
         }
     }
 
     /** Unwraps the {@link CompletionException} that a dependent stage adds to a failure. */
-    public static Throwable causeOf(Throwable failure) {
+    public static Throwable unwrapCause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 }

@@ -23,19 +23,19 @@ public final class StepResults {
     /** A definite outcome of a step. Only the workflow that it belongs to may change it. */
     public static final class Result {
         private final @Nullable Object value;
-        private final @Nullable String refusal;
+        private final @Nullable String rejectionReason;
         private int unconfirmedWrites;
 
-        private Result(@Nullable Object value, @Nullable String refusal) {
+        private Result(@Nullable Object value, @Nullable String rejectionReason) {
             this.value = value;
-            this.refusal = refusal;
+            this.rejectionReason = rejectionReason;
         }
 
         public static Result success(@Nullable Object value) {
             return new Result(value, null);
         }
 
-        public static Result refusal(String reason) {
+        public static Result rejection(String reason) {
             return new Result(null, reason);
         }
 
@@ -44,8 +44,8 @@ public final class StepResults {
         }
 
         /** Returns the reason if the step was refused, and null if it succeeded. */
-        public @Nullable String refusal() {
-            return refusal;
+        public @Nullable String rejectionReason() {
+            return rejectionReason;
         }
 
         /** Returns whether several writes of the result in a row have not committed. */
@@ -63,7 +63,7 @@ public final class StepResults {
     }
 
     /** Adds a result unless the step has one, and returns the one that counts. */
-    public synchronized Result add(String key, Result result) {
+    public synchronized Result addIfAbsent(String key, Result result) {
         Result first = get(key);
         if (first != null) {
             return first;
@@ -73,14 +73,14 @@ public final class StepResults {
     }
 
     /** Registers interest in the result of an attempt that has timed out. */
-    public synchronized void expectLate(String key) {
+    public synchronized void expectLateResult(String key) {
         if (!entries.containsKey(key)) {
             put(key, null);
         }
     }
 
     /** Adds the result of an attempt that has timed out, and returns whether its step was still waiting for one. */
-    public synchronized boolean addLate(String key, Result result) {
+    public synchronized boolean addLateResult(String key, Result result) {
         boolean isExpected = entries.containsKey(key) && get(key) == null;
         if (isExpected) {
             put(key, result);

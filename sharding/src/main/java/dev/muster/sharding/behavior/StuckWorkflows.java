@@ -14,18 +14,18 @@ import java.util.TreeMap;
  */
 public final class StuckWorkflows {
     /** So many are listed. */
-    public static final int MOST = 1000;
+    public static final int MAX_ENTRIES = 1000;
 
     private final SortedMap<EntityName, Entry> entries = new TreeMap<>();
-    private final StepResults results = new StepResults();
+    private final StepResults stepResults = new StepResults();
 
-    private record Entry(WorkflowStatus status, Instant until) {}
+    private record Entry(WorkflowStatus status, Instant expiresAt) {}
 
-    /** Lists a workflow until it is removed, or until {@code within} has passed without a renewal. */
-    public synchronized void add(EntityName workflow, WorkflowStatus status, Instant now, Duration within) {
-        forget(now);
-        if (entries.size() < MOST || entries.containsKey(workflow)) {
-            entries.put(workflow, new Entry(status, now.plus(within)));
+    /** Lists a workflow until it is removed, or until {@code timeToLive} has passed without a renewal. */
+    public synchronized void add(EntityName workflow, WorkflowStatus status, Instant now, Duration timeToLive) {
+        removeExpired(now);
+        if (entries.size() < MAX_ENTRIES || entries.containsKey(workflow)) {
+            entries.put(workflow, new Entry(status, now.plus(timeToLive)));
         }
     }
 
@@ -34,13 +34,13 @@ public final class StuckWorkflows {
     }
 
     /** Returns the results that this node's workflows have not been able to store yet. */
-    public StepResults results() {
-        return results;
+    public StepResults stepResults() {
+        return stepResults;
     }
 
     /** Those of a type, by their ids. */
-    public synchronized SortedMap<String, WorkflowStatus> ofType(String type, Instant now) {
-        forget(now);
+    public synchronized SortedMap<String, WorkflowStatus> findByType(String type, Instant now) {
+        removeExpired(now);
         SortedMap<String, WorkflowStatus> found = new TreeMap<>();
         entries.forEach((workflow, entry) -> {
             if (workflow.type().equals(type)) {
@@ -50,7 +50,7 @@ public final class StuckWorkflows {
         return Collections.unmodifiableSortedMap(found);
     }
 
-    private void forget(Instant now) {
-        entries.values().removeIf(entry -> entry.until().isBefore(now));
+    private void removeExpired(Instant now) {
+        entries.values().removeIf(entry -> entry.expiresAt().isBefore(now));
     }
 }

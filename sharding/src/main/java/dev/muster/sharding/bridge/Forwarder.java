@@ -30,7 +30,7 @@ public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position
 
     /** Sends letters, unless the source has come so far before. */
     @Wire("Forward")
-    public record Forward(Position at, List<Letter> letters) implements Request<Forwarder, Void> {
+    public record Forward(Position at, List<ForwardedMessage> letters) implements Request<Forwarder, Void> {
         public Forward {
             letters = List.copyOf(letters);
         }
@@ -49,8 +49,8 @@ public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position
                 return done();
             }
             Persisted<Position> next = save(forward.at());
-            for (Letter letter : forward.letters()) {
-                next = next.thenSend(letter.receiver(), forward);
+            for (ForwardedMessage forwarded : forward.letters()) {
+                next = next.thenSend(forwarded.toReceiverRef(), forward);
             }
             return next.thenDone();
         });

@@ -1,7 +1,7 @@
 package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.CanonicalForm;
+import dev.muster.sharding.codec.CanonicalEncoding;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.TypeCodec;
 import dev.muster.sharding.codec.WireCodec;
@@ -23,7 +23,7 @@ public final class ValueCodec<T> {
             throw new IllegalArgumentException("the type must be a class, such as Long.class, was " + type);
         }
         this.type = type;
-        this.typeName = WireCodec.storedName(type);
+        this.typeName = WireCodec.versionedTypeName(type);
         this.codec = TypeCodec.of(type);
     }
 
@@ -41,7 +41,7 @@ public final class ValueCodec<T> {
 
     /** Like {@link #encode}, but equal values give equal bytes, on every node and after a component is added that they leave empty. */
     public byte[] encodeCanonically(T value) {
-        byte[] bytes = CanonicalForm.encode(codec, value).bytes();
+        byte[] bytes = CanonicalEncoding.encode(codec, value).bytes();
         decode(bytes);
         return bytes;
     }

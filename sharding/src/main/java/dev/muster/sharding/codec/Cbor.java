@@ -5,7 +5,7 @@ import java.util.Arrays;
 /** One encoded value. Whoever makes it gives the array away. */
 public final class Cbor {
     /** No bytes at all. */
-    public static final Cbor NONE = new Cbor(new byte[0]);
+    public static final Cbor EMPTY = new Cbor(new byte[0]);
 
     private final byte[] bytes;
 

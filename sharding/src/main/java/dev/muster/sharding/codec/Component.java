@@ -19,13 +19,15 @@ import org.jspecify.annotations.Nullable;
  * and has no components.
  *
  * @param accessor the accessor of a record component; null in Kotlin, where the field is read
- * @param statedName the name that {@link Wire} gives it; empty if there is none
+ * @param explicitName the name that {@link Wire} gives it; empty if there is none
  */
-record Component(Field field, @Nullable Method accessor, String statedName, Presence presence) {
-    private static final ClassValue<List<Component>> OF_CLASS = new ClassValue<>() {
+record Component(Field field, @Nullable Method accessor, String explicitName, Presence presence) {
+    private static final ClassValue<List<Component>> CACHE = new ClassValue<>() {
         @Override
         protected List<Component> computeValue(Class<?> type) {
-            return type.isRecord() ? ofRecord(type) : KotlinClass.of(type).components();
+            return type.isRecord()
+                    ? readRecordComponents(type)
+                    : KotlinClass.of(type).components();
         }
     };
 
@@ -60,8 +62,8 @@ record Component(Field field, @Nullable Method accessor, String statedName, Pres
      *
      * @throws IllegalArgumentException if a Kotlin class has state outside of them
      */
-    static List<Component> of(Class<?> type) {
-        return OF_CLASS.get(type);
+    static List<Component> listOf(Class<?> type) {
+        return CACHE.get(type);
     }
 
     String name() {
@@ -69,8 +71,8 @@ record Component(Field field, @Nullable Method accessor, String statedName, Pres
     }
 
     /** Its type, with the type arguments of {@code owner} filled in. */
-    JavaType typeIn(JavaType owner) {
-        return WireCodec.types().resolveMemberType(field.getGenericType(), owner.getBindings());
+    JavaType resolveType(JavaType owner) {
+        return WireCodec.typeFactory().resolveMemberType(field.getGenericType(), owner.getBindings());
     }
 
     boolean isMutable() {
@@ -78,12 +80,13 @@ record Component(Field field, @Nullable Method accessor, String statedName, Pres
     }
 
     @Nullable
-    Object valueIn(Object owner) {
+    Object readValue(Object owner) {
         try {
             return accessor == null ? field.get(owner) : accessor.invoke(owner);
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException(
-                    "component " + name() + " of " + WireNames.readable(owner.getClass()) + " cannot be read", failure);
+                    "component " + name() + " of " + WireNames.displayName(owner.getClass()) + " cannot be read",
+                    failure);
         }
     }
 
@@ -91,7 +94,7 @@ record Component(Field field, @Nullable Method accessor, String statedName, Pres
      * The name that {@link Wire} states at a parameter of the constructor with these parameter types. Kotlin puts annotations on a synthetic
      * copy of the constructor, with one more parameter, if a property has a value class.
      */
-    static String statedAtParameter(Class<?> type, Class<?>[] parameterTypes, int index) {
+    static String findExplicitName(Class<?> type, Class<?>[] parameterTypes, int index) {
         for (Constructor<?> constructor : type.getDeclaredConstructors()) {
             int count = constructor.getParameterCount() - (constructor.isSynthetic() ? 1 : 0);
             if (count == parameterTypes.length
@@ -105,7 +108,7 @@ record Component(Field field, @Nullable Method accessor, String statedName, Pres
         return "";
     }
 
-    private static List<Component> ofRecord(Class<?> type) {
+    private static List<Component> readRecordComponents(Class<?> type) {
         RecordComponent[] declared = type.getRecordComponents();
         Class<?>[] types = Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new);
         List<Component> components = new ArrayList<>();
@@ -118,11 +121,12 @@ record Component(Field field, @Nullable Method accessor, String statedName, Pres
                 components.add(new Component(
                         type.getDeclaredField(component.getName()),
                         accessor,
-                        wire == null ? statedAtParameter(type, types, index) : wire.value(), // @JvmRecord
+                        wire == null ? findExplicitName(type, types, index) : wire.value(), // @JvmRecord
                         Presence.LENIENT));
-            } catch (NoSuchFieldException | InaccessibleObjectException closed) {
+            } catch (NoSuchFieldException | InaccessibleObjectException inaccessible) {
                 throw new IllegalArgumentException(
-                        WireNames.readable(type) + " cannot be serialized: " + closed.getMessage(), closed);
+                        WireNames.displayName(type) + " cannot be serialized: " + inaccessible.getMessage(),
+                        inaccessible);
             }
         }
         return List.copyOf(components);

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 final class KotlinClass {
     private static final String CONSTRUCTOR_MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
-    private static final ClassValue<KotlinClass> OF_CLASS = new ClassValue<>() {
+    private static final ClassValue<KotlinClass> CACHE = new ClassValue<>() {
         @Override
         protected KotlinClass computeValue(Class<?> type) {
             try {
                 return new KotlinClass(type);
             } catch (ReflectiveOperationException | InaccessibleObjectException failure) {
                 throw new IllegalArgumentException(
-                        WireNames.readable(type) + " cannot be serialized: " + failure, failure);
+                        WireNames.displayName(type) + " cannot be serialized: " + failure, failure);
             }
         }
     };
@@ -40,9 +40,9 @@ final class KotlinClass {
     /** The {@code INSTANCE} field of an object; null for a data class. */
     private final @Nullable Field instance;
 
-    private final @Nullable Constructor<?> primary;
+    private final @Nullable Constructor<?> primaryConstructor;
     /** The synthetic constructor that evaluates defaults. After the parameters it takes bit masks of the omitted ones, and a marker. */
-    private final @Nullable Constructor<?> withDefaults;
+    private final @Nullable Constructor<?> defaultsConstructor;
 
     private KotlinClass(Class<?> type) throws ReflectiveOperationException {
         this.type = type;
@@ -54,16 +54,17 @@ final class KotlinClass {
             Field field = type.getDeclaredField(parameter.name());
             field.setAccessible(true);
             fields.add(field);
-            KotlinMetadata.load(parameter.className(), type)
+            KotlinMetadata.loadClass(parameter.className(), type)
                     .filter(KotlinValueClass::isValueClass)
                     .ifPresent(valueClass -> KotlinValueClass.requireSupported(
-                            valueClass, "property " + parameter.name() + " of " + WireNames.readable(type)));
+                            valueClass, "property " + parameter.name() + " of " + WireNames.displayName(type)));
         }
         Class<?>[] types = fields.stream().map(Field::getType).toArray(Class<?>[]::new);
         List<Component> all = new ArrayList<>();
         for (int index = 0; index < types.length; index++) {
-            String stated = Component.statedAtParameter(type, types, index);
-            all.add(new Component(fields.get(index), null, stated, presence(parameters.get(index), types[index])));
+            String explicitName = Component.findExplicitName(type, types, index);
+            all.add(new Component(
+                    fields.get(index), null, explicitName, presenceOf(parameters.get(index), types[index])));
         }
         this.components = List.copyOf(all);
         requireNoOtherState(isObject);
@@ -71,8 +72,9 @@ final class KotlinClass {
         if (instance != null) {
             instance.setAccessible(true);
         }
-        this.primary = isObject ? null : constructor(List.of(types));
-        this.withDefaults = parameters.stream().anyMatch(Parameter::hasDefault) ? defaultsConstructor(types) : null;
+        this.primaryConstructor = isObject ? null : findConstructor(List.of(types));
+        this.defaultsConstructor =
+                parameters.stream().anyMatch(Parameter::hasDefault) ? findDefaultsConstructor(types) : null;
     }
 
     /**
@@ -81,7 +83,7 @@ final class KotlinClass {
      * @throws IllegalArgumentException if encoding an instance would lose some of its state
      */
     static KotlinClass of(Class<?> type) {
-        return OF_CLASS.get(type);
+        return CACHE.get(type);
     }
 
     static boolean isDataClassOrObject(Class<?> type) {
@@ -111,9 +113,9 @@ final class KotlinClass {
         if (instance != null) {
             return instance.get(null);
         }
-        Constructor<?> constructor = omitted.isEmpty() ? primary : withDefaults;
+        Constructor<?> constructor = omitted.isEmpty() ? primaryConstructor : defaultsConstructor;
         if (constructor == null) {
-            throw new AssertionError(type + " has no defaults for " + omitted);
+            throw new AssertionError(type + " has no default arguments for the parameters " + omitted);
         }
         if (omitted.isEmpty()) {
             return constructor.newInstance(arguments);
@@ -122,7 +124,7 @@ final class KotlinClass {
         int[] masks = new int[maskCount()];
         for (int index = omitted.nextSetBit(0); index >= 0; index = omitted.nextSetBit(index + 1)) {
             masks[index / Integer.SIZE] |= 1 << (index % Integer.SIZE);
-            all[index] = zeroOf(components.get(index).field().getType());
+            all[index] = defaultValueOf(components.get(index).field().getType());
         }
         for (int mask = 0; mask < masks.length; mask++) {
             all[arguments.length + mask] = masks[mask];
@@ -131,31 +133,31 @@ final class KotlinClass {
     }
 
     /** The value of an uninitialized field of a type: null, 0 or false. */
-    static @Nullable Object zeroOf(Class<?> type) {
+    static @Nullable Object defaultValueOf(Class<?> type) {
         return type.isPrimitive() ? Array.get(Array.newInstance(type, 1), 0) : null;
     }
 
-    private static Presence presence(Parameter parameter, Class<?> type) {
+    private static Presence presenceOf(Parameter parameter, Class<?> type) {
         if (parameter.isNullable()) {
             return Presence.NULLABLE;
         }
-        boolean readsNull = isUnit(type) || Optionals.isOptional(type);
-        return parameter.hasDefault() || readsNull ? Presence.LENIENT : Presence.REQUIRED;
+        boolean acceptsNull = isUnit(type) || OptionalModule.isOptional(type);
+        return parameter.hasDefault() || acceptsNull ? Presence.LENIENT : Presence.REQUIRED;
     }
 
     private void requireNoOtherState(boolean isObject) {
-        String subject = WireNames.readable(type) + " cannot be serialized: ";
+        String messagePrefix = WireNames.displayName(type) + " cannot be serialized: ";
         if (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
             throw new IllegalArgumentException(
-                    subject + "it implements a collection interface; keep the collection in a property only");
+                    messagePrefix + "it implements a collection interface; keep the collection in a property only");
         }
         if (Map.Entry.class.isAssignableFrom(type) || Number.class.isAssignableFrom(type)) {
-            throw new IllegalArgumentException(
-                    subject + "it is a Map.Entry or a Number, whose properties are not written; remove that supertype");
+            throw new IllegalArgumentException(messagePrefix
+                    + "it is a Map.Entry or a Number, whose properties are not written; remove that supertype");
         }
         for (Component component : components) {
             if (Modifier.isTransient(component.field().getModifiers())) {
-                throw new IllegalArgumentException(subject + "the constructor property " + component.name()
+                throw new IllegalArgumentException(messagePrefix + "the constructor property " + component.name()
                         + " is @Transient, but all constructor properties are stored; move it to the class body");
             }
         }
@@ -171,22 +173,23 @@ final class KotlinClass {
                         || Modifier.isTransient(modifiers)
                         || field.getType().getName().equals("kotlin.Lazy");
                 if (isState && !isDerived) {
-                    throw new IllegalArgumentException(subject + "the property " + field.getName() + " of "
-                            + WireNames.readable(owner) + " would be lost; declare it in the primary constructor of a"
+                    throw new IllegalArgumentException(messagePrefix + "the property " + field.getName() + " of "
+                            + WireNames.displayName(owner)
+                            + " would be lost; declare it in the primary constructor of a"
                             + " data class, compute it with get() or by lazy, or mark it @Transient");
                 }
             }
         }
     }
 
-    private Constructor<?> defaultsConstructor(Class<?>[] types) throws ReflectiveOperationException {
+    private Constructor<?> findDefaultsConstructor(Class<?>[] types) throws ReflectiveOperationException {
         List<Class<?>> all = new ArrayList<>(List.of(types));
         all.addAll(Collections.nCopies(maskCount(), int.class));
         all.add(Class.forName(CONSTRUCTOR_MARKER, false, type.getClassLoader()));
-        return constructor(all);
+        return findConstructor(all);
     }
 
-    private Constructor<?> constructor(List<Class<?>> parameterTypes) throws NoSuchMethodException {
+    private Constructor<?> findConstructor(List<Class<?>> parameterTypes) throws NoSuchMethodException {
         Constructor<?> constructor = type.getDeclaredConstructor(parameterTypes.toArray(Class<?>[]::new));
         constructor.setAccessible(true);
         return constructor;

@@ -49,12 +49,12 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
 
     private static final KotlinMetadata JAVA = new KotlinMetadata(Kind.JAVA, List.of(), List.of());
 
-    private static final ClassValue<KotlinMetadata> OF_CLASS = new ClassValue<>() {
+    private static final ClassValue<KotlinMetadata> CACHE = new ClassValue<>() {
         @Override
         protected KotlinMetadata computeValue(Class<?> type) {
             for (Annotation annotation : type.getDeclaredAnnotations()) {
                 if (annotation.annotationType().getName().equals("kotlin.Metadata")) {
-                    return read(type, annotation);
+                    return parseAnnotation(type, annotation);
                 }
             }
             return JAVA;
@@ -80,11 +80,11 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
     record Parameter(String name, String className, boolean isNullable, boolean hasDefault) {}
 
     static KotlinMetadata of(Class<?> type) {
-        return OF_CLASS.get(type);
+        return CACHE.get(type);
     }
 
     /** Loads a class that the metadata of {@code owner} names; empty for a type that exists only in Kotlin source. */
-    static Optional<Class<?>> load(String className, Class<?> owner) {
+    static Optional<Class<?>> loadClass(String className, Class<?> owner) {
         try {
             return Optional.of(Class.forName(className, false, owner.getClassLoader()));
         } catch (ClassNotFoundException builtIn) {
@@ -92,36 +92,37 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         }
     }
 
-    private static KotlinMetadata read(Class<?> type, Annotation annotation) {
+    private static KotlinMetadata parseAnnotation(Class<?> type, Annotation annotation) {
         if (type.isRecord()) {
             return JAVA;
         }
         try {
-            String data = String.join("", (String[]) element(annotation, "d1"));
-            boolean isClass = element(annotation, "k").equals(1);
+            String data = String.join("", (String[]) readAnnotationElement(annotation, "d1"));
+            boolean isClass = readAnnotationElement(annotation, "k").equals(1);
             if (!isClass || !data.startsWith("\0")) {
                 return new KotlinMetadata(Kind.OTHER, List.of(), List.of());
             }
             InputStream in = new ByteArrayInputStream(data.substring(1).getBytes(StandardCharsets.ISO_8859_1));
             UnknownFieldSet.newBuilder().mergeDelimitedFrom(in);
-            return parse(UnknownFieldSet.parseFrom(in), (String[]) element(annotation, "d2"));
+            return parse(UnknownFieldSet.parseFrom(in), (String[]) readAnnotationElement(annotation, "d2"));
         } catch (IOException | ReflectiveOperationException | IndexOutOfBoundsException unreadable) {
             throw new IllegalArgumentException(
-                    "the Kotlin metadata of " + type.getName() + " cannot be read; annotate the class with @JvmRecord",
+                    "Failed to read the Kotlin metadata of " + type.getName() + "; annotate the class with @JvmRecord",
                     unreadable);
         }
     }
 
-    private static Object element(Annotation annotation, String name) throws ReflectiveOperationException {
+    private static Object readAnnotationElement(Annotation annotation, String name)
+            throws ReflectiveOperationException {
         return annotation.annotationType().getMethod(name).invoke(annotation);
     }
 
     private static KotlinMetadata parse(UnknownFieldSet type, String[] strings) throws IOException {
         List<Parameter> parameters = new ArrayList<>();
-        for (UnknownFieldSet constructor : messages(type, CLASS_CONSTRUCTOR)) {
-            if ((number(constructor, CONSTRUCTOR_FLAGS) & IS_SECONDARY_CONSTRUCTOR) == 0) {
-                for (UnknownFieldSet parameter : messages(constructor, CONSTRUCTOR_PARAMETER)) {
-                    parameters.add(parameter(parameter, type, strings));
+        for (UnknownFieldSet constructor : readMessageFields(type, CLASS_CONSTRUCTOR)) {
+            if ((readIntField(constructor, CONSTRUCTOR_FLAGS) & IS_SECONDARY_CONSTRUCTOR) == 0) {
+                for (UnknownFieldSet parameter : readMessageFields(constructor, CONSTRUCTOR_PARAMETER)) {
+                    parameters.add(parseParameter(parameter, type, strings));
                 }
             }
         }
@@ -129,13 +130,14 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         for (ByteString packed : type.getField(CLASS_SEALED_SUBCLASS).getLengthDelimitedList()) {
             CodedInputStream indexes = packed.newCodedInput();
             while (!indexes.isAtEnd()) {
-                subclasses.add(binaryName(strings[indexes.readInt32()]));
+                subclasses.add(toBinaryName(strings[indexes.readInt32()]));
             }
         }
-        return new KotlinMetadata(kind(number(type, CLASS_FLAGS)), List.copyOf(parameters), List.copyOf(subclasses));
+        return new KotlinMetadata(
+                parseKind(readIntField(type, CLASS_FLAGS)), List.copyOf(parameters), List.copyOf(subclasses));
     }
 
-    private static Kind kind(int flags) {
+    private static Kind parseKind(int flags) {
         int classKind = flags & CLASS_KIND_MASK;
         if (classKind == CLASS_KIND_OBJECT) {
             return Kind.OBJECT;
@@ -147,33 +149,33 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         return (flags & MODALITY_MASK) == MODALITY_SEALED && classKind != CLASS_KIND_ENUM ? Kind.SEALED : Kind.OTHER;
     }
 
-    private static Parameter parameter(UnknownFieldSet parameter, UnknownFieldSet owner, String[] strings)
+    private static Parameter parseParameter(UnknownFieldSet parameter, UnknownFieldSet owner, String[] strings)
             throws IOException {
         UnknownFieldSet type = parameter.hasField(PARAMETER_TYPE)
-                ? messages(parameter, PARAMETER_TYPE).get(0)
-                : messages(messages(owner, CLASS_TYPE_TABLE).get(0), TYPE_TABLE_TYPE)
-                        .get(number(parameter, PARAMETER_TYPE_ID));
+                ? readMessageFields(parameter, PARAMETER_TYPE).get(0)
+                : readMessageFields(readMessageFields(owner, CLASS_TYPE_TABLE).get(0), TYPE_TABLE_TYPE)
+                        .get(readIntField(parameter, PARAMETER_TYPE_ID));
         boolean isClass = type.hasField(TYPE_CLASS_NAME);
         return new Parameter(
-                strings[number(parameter, PARAMETER_NAME)],
-                isClass ? binaryName(strings[number(type, TYPE_CLASS_NAME)]) : "",
-                !isClass || number(type, TYPE_NULLABLE) != 0,
-                (number(parameter, PARAMETER_FLAGS) & HAS_DEFAULT) != 0);
+                strings[readIntField(parameter, PARAMETER_NAME)],
+                isClass ? toBinaryName(strings[readIntField(type, TYPE_CLASS_NAME)]) : "",
+                !isClass || readIntField(type, TYPE_NULLABLE) != 0,
+                (readIntField(parameter, PARAMETER_FLAGS) & HAS_DEFAULT) != 0);
     }
 
     /** Converts {@code La/Outer$Inner;} or {@code a/Outer.Inner} to {@code a.Outer$Inner}. */
-    private static String binaryName(String name) {
+    private static String toBinaryName(String name) {
         String path = name.endsWith(";") ? name.substring(1, name.length() - 1) : name;
         return path.replace('.', '$').replace('/', '.');
     }
 
     /** An absent field reads as 0. Flags that are absent have a default, but it sets none of the bits used here. */
-    private static int number(UnknownFieldSet message, int field) {
+    private static int readIntField(UnknownFieldSet message, int field) {
         List<Long> values = message.getField(field).getVarintList();
         return values.isEmpty() ? 0 : values.get(0).intValue();
     }
 
-    private static List<UnknownFieldSet> messages(UnknownFieldSet message, int field) throws IOException {
+    private static List<UnknownFieldSet> readMessageFields(UnknownFieldSet message, int field) throws IOException {
         List<UnknownFieldSet> messages = new ArrayList<>();
         for (ByteString bytes : message.getField(field).getLengthDelimitedList()) {
             messages.add(UnknownFieldSet.parseFrom(bytes));

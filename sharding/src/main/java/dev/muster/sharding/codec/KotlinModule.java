@@ -36,9 +36,9 @@ final class KotlinModule extends SimpleModule {
             public @Nullable JsonSerializer<?> findSerializer(
                     SerializationConfig config, JavaType type, BeanDescription description) {
                 if (KotlinClass.isUnit(type.getRawClass())) {
-                    return new UnitWriter();
+                    return new UnitSerializer();
                 }
-                return KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueWriter(type) : null;
+                return KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueClassSerializer(type) : null;
             }
         });
         context.addDeserializers(new Deserializers.Base() {
@@ -47,35 +47,35 @@ final class KotlinModule extends SimpleModule {
                     JavaType type, DeserializationConfig config, BeanDescription description) {
                 Class<?> raw = type.getRawClass();
                 if (KotlinClass.isUnit(raw)) {
-                    return new UnitReader(raw);
+                    return new UnitDeserializer(raw);
                 } else if (KotlinValueClass.isValueClass(raw)) {
-                    return new ValueReader(type);
+                    return new ValueClassDeserializer(type);
                 }
-                return KotlinClass.isDataClassOrObject(raw) ? new KotlinClassReader(type) : null;
+                return KotlinClass.isDataClassOrObject(raw) ? new KotlinClassDeserializer(type) : null;
             }
         });
         context.addKeySerializers(new Serializers.Base() {
             @Override
             public @Nullable JsonSerializer<?> findSerializer(
                     SerializationConfig config, JavaType type, BeanDescription description) {
-                return KotlinValueClass.isValueClass(type.getRawClass()) ? new KeyWriter(type) : null;
+                return KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueClassKeySerializer(type) : null;
             }
         });
         context.addKeyDeserializers((type, config, description) ->
-                KotlinValueClass.isValueClass(type.getRawClass()) ? new KeyReader(type) : null);
+                KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueClassKeyDeserializer(type) : null);
     }
 
-    private static final class UnitWriter extends JsonSerializer<Object> {
+    private static final class UnitSerializer extends JsonSerializer<Object> {
         @Override
         public void serialize(Object unit, JsonGenerator out, SerializerProvider provider) throws IOException {
             out.writeNull();
         }
     }
 
-    private static final class UnitReader extends JsonDeserializer<Object> {
+    private static final class UnitDeserializer extends JsonDeserializer<Object> {
         private final Object unit;
 
-        UnitReader(Class<?> type) {
+        UnitDeserializer(Class<?> type) {
             try {
                 this.unit = KotlinClass.of(type).create(new Object[0], new BitSet());
             } catch (ReflectiveOperationException impossible) {
@@ -95,46 +95,46 @@ final class KotlinModule extends SimpleModule {
         }
     }
 
-    private static final class ValueWriter extends JsonSerializer<Object> {
+    private static final class ValueClassSerializer extends JsonSerializer<Object> {
         private final KotlinValueClass valueClass;
-        private final JavaType content;
+        private final JavaType wrappedType;
 
-        ValueWriter(JavaType type) {
+        ValueClassSerializer(JavaType type) {
             this.valueClass = KotlinValueClass.of(type.getRawClass());
-            this.content = valueClass.contentType(type);
+            this.wrappedType = valueClass.wrappedType(type);
         }
 
         @Override
         public void serialize(Object boxed, JsonGenerator out, SerializerProvider provider) throws IOException {
             Object value = valueClass.unwrap(boxed);
-            if (WireNames.isFamily(content.getRawClass())) {
+            if (WireNames.isSealedHierarchy(wrappedType.getRawClass())) {
                 provider.findValueSerializer(value.getClass())
-                        .serializeWithType(value, out, provider, provider.findTypeSerializer(content));
+                        .serializeWithType(value, out, provider, provider.findTypeSerializer(wrappedType));
             } else {
-                provider.findTypedValueSerializer(content, true, null).serialize(value, out, provider);
+                provider.findTypedValueSerializer(wrappedType, true, null).serialize(value, out, provider);
             }
         }
     }
 
-    private static final class ValueReader extends JsonDeserializer<Object> {
+    private static final class ValueClassDeserializer extends JsonDeserializer<Object> {
         private final KotlinValueClass valueClass;
-        private final JavaType content;
+        private final JavaType wrappedType;
 
-        ValueReader(JavaType type) {
+        ValueClassDeserializer(JavaType type) {
             this.valueClass = KotlinValueClass.of(type.getRawClass());
-            this.content = valueClass.contentType(type);
+            this.wrappedType = valueClass.wrappedType(type);
         }
 
         @Override
         public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-            return valueClass.wrap(context.readValue(in, content));
+            return valueClass.wrap(context.readValue(in, wrappedType));
         }
     }
 
-    private static final class KeyWriter extends JsonSerializer<Object> {
+    private static final class ValueClassKeySerializer extends JsonSerializer<Object> {
         private final KotlinValueClass valueClass;
 
-        KeyWriter(JavaType type) {
+        ValueClassKeySerializer(JavaType type) {
             this.valueClass = KotlinValueClass.of(type.getRawClass());
         }
 
@@ -145,18 +145,19 @@ final class KotlinModule extends SimpleModule {
         }
     }
 
-    private static final class KeyReader extends KeyDeserializer {
+    private static final class ValueClassKeyDeserializer extends KeyDeserializer {
         private final KotlinValueClass valueClass;
-        private final JavaType content;
+        private final JavaType wrappedType;
 
-        KeyReader(JavaType type) {
+        ValueClassKeyDeserializer(JavaType type) {
             this.valueClass = KotlinValueClass.of(type.getRawClass());
-            this.content = valueClass.contentType(type);
+            this.wrappedType = valueClass.wrappedType(type);
         }
 
         @Override
         public Object deserializeKey(String key, DeserializationContext context) throws IOException {
-            return valueClass.wrap(context.findKeyDeserializer(content, null).deserializeKey(key, context));
+            return valueClass.wrap(
+                    context.findKeyDeserializer(wrappedType, null).deserializeKey(key, context));
         }
     }
 }

@@ -12,20 +12,20 @@ import java.util.List;
  * A {@code @JvmInline value class}, which is encoded as the value that it wraps. The compiler already inlines it into most properties; this class
  * handles the boxed form, as in a list, a map key or a reply. Neither form runs the {@code init} block again when it is decoded.
  */
-record KotlinValueClass(Field content, Constructor<?> box) {
-    private static final ClassValue<KotlinValueClass> OF_CLASS = new ClassValue<>() {
+record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) {
+    private static final ClassValue<KotlinValueClass> CACHE = new ClassValue<>() {
         @Override
         protected KotlinValueClass computeValue(Class<?> type) {
             try {
-                Field content = type.getDeclaredField(
+                Field valueField = type.getDeclaredField(
                         KotlinMetadata.of(type).parameters().get(0).name());
-                Constructor<?> box = type.getDeclaredConstructor(content.getType());
-                content.setAccessible(true);
-                box.setAccessible(true);
-                return new KotlinValueClass(content, box);
+                Constructor<?> boxConstructor = type.getDeclaredConstructor(valueField.getType());
+                valueField.setAccessible(true);
+                boxConstructor.setAccessible(true);
+                return new KotlinValueClass(valueField, boxConstructor);
             } catch (ReflectiveOperationException | InaccessibleObjectException failure) {
                 throw new IllegalArgumentException(
-                        WireNames.readable(type) + " cannot be serialized: " + failure, failure);
+                        WireNames.displayName(type) + " cannot be serialized: " + failure, failure);
             }
         }
     };
@@ -35,43 +35,44 @@ record KotlinValueClass(Field content, Constructor<?> box) {
     }
 
     static KotlinValueClass of(Class<?> type) {
-        return OF_CLASS.get(type);
+        return CACHE.get(type);
     }
 
     /** Refuses a value class whose wrapped value alone would be ambiguous or misleading. */
-    static void requireSupported(Class<?> type, String where) {
-        String subject = where + " cannot be serialized: it is or contains " + type.getName();
+    static void requireSupported(Class<?> type, String location) {
+        String messagePrefix = location + " cannot be serialized: it is or contains " + type.getName();
         if (type.getName().startsWith("kotlin.")) {
-            throw new IllegalArgumentException(subject + ", whose representation is internal to Kotlin;"
+            throw new IllegalArgumentException(messagePrefix + ", whose representation is internal to Kotlin;"
                     + " use java.time.Duration, a signed number or a sealed interface of your own");
         }
         List<Parameter> parameters = KotlinMetadata.of(type).parameters();
         if (parameters.size() != 1 || parameters.get(0).isNullable()) {
             throw new IllegalArgumentException(
-                    subject + ", a value class that does not wrap one non-null value; make it a data class");
+                    messagePrefix + ", a value class that does not wrap one non-null value; make it a data class");
         }
-        KotlinMetadata.load(parameters.get(0).className(), type)
+        KotlinMetadata.loadClass(parameters.get(0).className(), type)
                 .filter(KotlinValueClass::isValueClass)
-                .ifPresent(inner -> requireSupported(inner, where));
+                .ifPresent(inner -> requireSupported(inner, location));
     }
 
-    JavaType contentType(JavaType owner) {
-        return WireCodec.types().resolveMemberType(content.getGenericType(), owner.getBindings());
+    JavaType wrappedType(JavaType owner) {
+        return WireCodec.typeFactory().resolveMemberType(valueField.getGenericType(), owner.getBindings());
     }
 
     Object unwrap(Object boxed) {
         try {
-            return content.get(boxed);
+            return valueField.get(boxed);
         } catch (IllegalAccessException impossible) {
-            throw new LinkageError(content + " was made accessible", impossible);
+            throw new LinkageError("Failed to read " + valueField + ", although it was made accessible", impossible);
         }
     }
 
     Object wrap(Object value) {
         try {
-            return box.newInstance(value);
+            return boxConstructor.newInstance(value);
         } catch (ReflectiveOperationException impossible) {
-            throw new LinkageError(box + " only assigns a field", impossible);
+            throw new LinkageError(
+                    "Failed to call " + boxConstructor + ", although it only assigns a field", impossible);
         }
     }
 }

@@ -11,50 +11,50 @@ import dev.muster.sharding.UnserializableMessage;
  * @param origin whose limit it is, as the end of a sentence
  */
 public record MessageLimit(int bytes, String origin) {
-    private static final String KEY = "muster.largest-message";
+    private static final String CONFIG_KEY = "muster.largest-message";
     /** The smallest that can be set. */
-    static final int LEAST = 64 << 10;
+    static final int MIN_BYTES = 64 << 10;
 
     /**
      * That of a node with a configuration.
      *
      * @throws IllegalArgumentException when it is out of range
      */
-    public static MessageLimit of(Config config) {
-        long bytes = config.getBytes(KEY);
-        if (bytes < LEAST || bytes > WireCodec.LARGEST_VALUE) {
-            throw new IllegalArgumentException(KEY + " must be between 64 KiB and 16 MiB, was " + config.getString(KEY)
-                    + " (" + bytes + " bytes)");
+    public static MessageLimit fromConfig(Config config) {
+        long bytes = config.getBytes(CONFIG_KEY);
+        if (bytes < MIN_BYTES || bytes > WireCodec.MAX_VALUE_BYTES) {
+            throw new IllegalArgumentException(CONFIG_KEY + " must be between 64 KiB and 16 MiB, was "
+                    + config.getString(CONFIG_KEY) + " (" + bytes + " bytes)");
         }
-        return new MessageLimit((int) bytes, "of " + KEY);
+        return new MessageLimit((int) bytes, "of " + CONFIG_KEY);
     }
 
     /** That of another node, which says {@code bytes}. */
-    public static MessageLimit ofOther(String address, int bytes) {
-        return new MessageLimit(bytes, "of " + KEY + " on " + address);
+    public static MessageLimit ofRemoteNode(String address, int bytes) {
+        return new MessageLimit(bytes, "of " + CONFIG_KEY + " on " + address);
     }
 
     /** That of another node, which says none, as it takes no more than a frame holds. */
-    static MessageLimit ofFormer(String address, int bytes) {
+    static MessageLimit ofLegacyNode(String address, int bytes) {
         return new MessageLimit(bytes, "that " + address + " takes, as it is of a former release");
     }
 
     /** Checks a message where no node runs, against the limit that one would have here. */
-    static void requireFitHere(String what, Cbor encoded) {
-        if (encoded.size() > LEAST) { // which spares most tests to read the configuration
-            of(ConfigFactory.load()).requireFit(what, encoded);
+    static void requireFitsConfiguredLimit(String description, Cbor encoded) {
+        if (encoded.size() > MIN_BYTES) { // which spares most tests to read the configuration
+            fromConfig(ConfigFactory.load()).requireFits(description, encoded);
         }
     }
 
     /**
-     * Checks a message; {@code what} names it in the failure.
+     * Checks a message; {@code description} names it in the failure.
      *
      * @throws UnserializableMessage when it is too large
      */
-    public void requireFit(String what, Cbor encoded) {
+    public void requireFits(String description, Cbor encoded) {
         if (encoded.size() > bytes) {
             throw new UnserializableMessage(
-                    what + " has " + encoded.size() + " bytes, more than the " + bytes + " " + origin);
+                    description + " has " + encoded.size() + " bytes, more than the " + bytes + " " + origin);
         }
     }
 }

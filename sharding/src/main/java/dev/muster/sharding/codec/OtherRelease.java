@@ -1,8 +1,8 @@
 package dev.muster.sharding.codec;
 
-import dev.muster.sharding.schema.Comparison;
-import dev.muster.sharding.schema.Forms;
-import dev.muster.sharding.schema.Reading;
+import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.schema.ReadabilityChecker;
+import dev.muster.sharding.schema.SchemaComparison;
 import java.util.Map;
 import java.util.Optional;
 
@@ -12,44 +12,48 @@ import java.util.Optional;
  * <p>Most requests are the same in both releases, which the protocols alone show. A value is inspected only where they differ, so a request
  * with a new component can be stored as long as that component is empty.
  *
- * @param own the stored entity types of this release, by name
- * @param theirs the stored entity types of the other release, by name
+ * @param localSchemas the stored entity types of this release, by name
+ * @param otherSchemas the stored entity types of the other release, by name
  */
-public record OtherRelease(Map<String, Forms> own, Map<String, Forms> theirs) {
+public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, EntitySchema> otherSchemas) {
     public OtherRelease {
-        own = Map.copyOf(own);
-        theirs = Map.copyOf(theirs);
+        localSchemas = Map.copyOf(localSchemas);
+        otherSchemas = Map.copyOf(otherSchemas);
     }
 
     /**
      * What keeps the other release from delivering a message or reminder; empty if it can deliver it.
      *
-     * @param sender the type of the entity that stores the request
+     * @param senderType the type of the entity that stores the request
      */
-    Optional<String> unknownInRequest(String sender, String receiver, Encoded request) {
-        Forms reader = theirs.get(receiver);
+    Optional<String> findUnreadableInRequest(String senderType, String receiverType, EncodedValue request) {
+        EntitySchema reader = otherSchemas.get(receiverType);
         if (reader == null) {
             // If it hosts neither type, it never sees the request.
-            return theirs.containsKey(sender)
-                    ? Optional.of("a message to the entity type " + receiver)
+            return otherSchemas.containsKey(senderType)
+                    ? Optional.of("a message to the entity type " + receiverType)
                     : Optional.empty();
         }
-        return comparison(reader).readsEveryRequest(request.name())
+        return compareWith(reader).canReadEveryRequestValue(request.name())
                 ? Optional.empty()
-                : new Reading(reader)
-                        .unknownInRequest(
-                                request.name(), WireCodec.tree(request.cbor().bytes()));
+                : new ReadabilityChecker(reader)
+                        .findUnreadableInRequest(
+                                request.name(),
+                                WireCodec.readTree(request.cbor().bytes()));
     }
 
     /** The part of a stored reply that the other release cannot decode; empty if there is none. */
-    Optional<String> unknownInReply(String type, String requestName, Cbor reply) {
-        Forms reader = theirs.get(type);
-        return reader == null || comparison(reader).readsEveryReply(requestName)
+    Optional<String> findUnreadableInReply(String entityType, String requestName, Cbor reply) {
+        EntitySchema reader = otherSchemas.get(entityType);
+        return reader == null || compareWith(reader).canReadEveryReplyValue(requestName)
                 ? Optional.empty()
-                : new Reading(reader).unknownInReply(requestName, WireCodec.tree(reply.bytes()));
+                : new ReadabilityChecker(reader).findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
     }
 
-    private Comparison comparison(Forms reader) {
-        return new Comparison(own.getOrDefault(reader.owner(), Forms.none(reader.owner())), reader, name -> true);
+    private SchemaComparison compareWith(EntitySchema reader) {
+        return new SchemaComparison(
+                localSchemas.getOrDefault(reader.typeName(), EntitySchema.empty(reader.typeName())),
+                reader,
+                name -> true);
     }
 }

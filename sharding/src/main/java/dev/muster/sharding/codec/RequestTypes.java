@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.Upcasts.Downcast;
-import dev.muster.sharding.codec.Upcasts.RequestUpcast;
+import dev.muster.sharding.codec.UpcastRegistry.Downcast;
+import dev.muster.sharding.codec.UpcastRegistry.RequestUpcast;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The requests of one entity type and their replies, as its class declares them. Immutable once its {@link TypeProtocol} is made. */
 final class RequestTypes {
-    private final Class<?> entity;
-    private final String name;
-    private final Map<String, Declared> byName = new HashMap<>();
-    private final Map<Class<?>, Declared> byClass = new HashMap<>();
+    private final Class<?> entityClass;
+    private final String entityName;
+    private final Map<String, RequestType> byName = new HashMap<>();
+    private final Map<Class<?>, RequestType> byClass = new HashMap<>();
     private final Map<Class<?>, Downcast> downcasts = new HashMap<>();
 
     /**
@@ -32,7 +32,7 @@ final class RequestTypes {
      * @param type the class whose handler gets it, which for an earlier form is the result of the upcast
      * @param upcast null for a form that has its own handler
      */
-    record Declared(
+    record RequestType(
             String name,
             Class<?> type,
             TypeCodec request,
@@ -40,156 +40,161 @@ final class RequestTypes {
             @Nullable Function<Object, Object> upcast) {}
 
     /** Fails unless each request that the class declares is handled or upcast. */
-    RequestTypes(Class<?> entity, Set<Class<?>> handled, Set<Class<?>> upcast) {
-        this.entity = entity;
-        this.name = WireNames.of(entity);
-        requireComplete(entity, handled, upcast);
+    RequestTypes(Class<?> entityClass, Set<Class<?>> handled, Set<Class<?>> upcast) {
+        this.entityClass = entityClass;
+        this.entityName = WireNames.nameOf(entityClass);
+        requireAllHandled(entityClass, handled, upcast);
     }
 
     /** The name under which a request is sent and stored. */
     static String wireName(Class<?> request) {
-        return StoredForms.name(WireNames.of(request), WireNames.version(request));
+        return VersionedCodec.versionedName(WireNames.nameOf(request), WireNames.versionOf(request));
     }
 
     /** Checks a request, and returns its line of the protocol. */
-    String add(Class<?> request, WireShape shape) {
-        JavaType type = typeOf(request, entity);
+    String add(Class<?> request, SchemaDescriber describer) {
+        JavaType type = resolveRequestType(request, entityClass);
         if (!Component.isRecordLike(request)
                 || request.getTypeParameters().length != type.getBindings().size()) {
-            throw new IllegalArgumentException(WireNames.readable(request) + " has a handler in " + name
-                    + " but is not a record without type parameters; requests must be" + WireShape.kotlinHint(request));
+            throw new IllegalArgumentException(WireNames.displayName(request) + " has a handler in " + entityName
+                    + " but is not a record without type parameters; every request must be such a record"
+                    + SchemaDescriber.kotlinHint(request));
         }
-        JavaType reply = replyOf(type);
-        String where = WireNames.readable(request);
-        Declared declared = new Declared(
+        JavaType reply = resolveReplyType(type);
+        String location = WireNames.displayName(request);
+        RequestType requestType = new RequestType(
                 wireName(request),
                 request,
-                new TypeCodec(type, where),
-                new TypeCodec(reply, "the reply to " + where),
+                new TypeCodec(type, location),
+                new TypeCodec(reply, "the reply to " + location),
                 null);
-        put(declared);
-        byClass.put(request, declared);
-        shape.addRequest(request);
-        return name + " request " + describe(declared, where, shape);
+        register(requestType);
+        byClass.put(request, requestType);
+        describer.recordExplicitRequestName(request);
+        return entityName + " request " + describe(requestType, location, describer);
     }
 
     /** Checks an earlier form of a request that was {@linkplain #add added}, and returns its line of the protocol. */
-    String addEarlier(Class<?> earlier, RequestUpcast upcast, WireShape shape) {
-        String where = WireNames.readable(earlier);
-        if (!Component.isRecordLike(earlier) || earlier.getTypeParameters().length > 0) {
-            throw new IllegalArgumentException(where + ", which " + name
-                    + " upcasts, must be a record without type parameters" + WireShape.kotlinHint(earlier));
+    String addLegacy(Class<?> legacy, RequestUpcast upcast, SchemaDescriber describer) {
+        String location = WireNames.displayName(legacy);
+        if (!Component.isRecordLike(legacy) || legacy.getTypeParameters().length > 0) {
+            throw new IllegalArgumentException(location + ", which " + entityName
+                    + " upcasts, must be a record without type parameters" + SchemaDescriber.kotlinHint(legacy));
         }
-        Declared present = byClass.get(upcast.present());
-        if (present == null) {
-            throw new IllegalArgumentException(name + " upcasts " + where + " to "
-                    + WireNames.readable(upcast.present()) + ", which has no handler; add on("
-                    + upcast.present().getSimpleName() + ".class, ...)");
+        RequestType current = byClass.get(upcast.current());
+        if (current == null) {
+            throw new IllegalArgumentException(entityName + " upcasts " + location + " to "
+                    + WireNames.displayName(upcast.current()) + ", which has no handler; add on("
+                    + upcast.current().getSimpleName() + ".class, ...)");
         }
-        TypeCodec codec = new TypeCodec(WireCodec.types().constructType(earlier), where);
-        Declared declared = new Declared(wireName(earlier), present.type(), codec, present.reply(), upcast.function());
-        put(declared);
-        return name + " earlier request " + describe(declared, where, shape);
+        TypeCodec codec = new TypeCodec(WireCodec.typeFactory().constructType(legacy), location);
+        RequestType requestType =
+                new RequestType(wireName(legacy), current.type(), codec, current.reply(), upcast.function());
+        register(requestType);
+        return entityName + " earlier request " + describe(requestType, location, describer);
     }
 
-    /** Checks and adds a downcast to a form that was {@linkplain #addEarlier added}. */
-    void addDowncast(Class<?> present, Downcast downcast) {
-        Declared earlier = byName.get(wireName(downcast.earlier()));
-        if (earlier == null
-                || earlier.type() != present
-                || earlier.request().type().getRawClass() != downcast.earlier()) {
-            throw new IllegalArgumentException(name + " downcasts " + WireNames.readable(present) + " to "
-                    + WireNames.readable(downcast.earlier()) + "; declare upcastRequest(...) for the way back, too");
+    /** Checks and adds a downcast to a form that was {@linkplain #addLegacy added}. */
+    void addDowncast(Class<?> current, Downcast downcast) {
+        RequestType legacy = byName.get(wireName(downcast.legacy()));
+        if (legacy == null
+                || legacy.type() != current
+                || legacy.request().type().getRawClass() != downcast.legacy()) {
+            throw new IllegalArgumentException(entityName + " downcasts " + WireNames.displayName(current) + " to "
+                    + WireNames.displayName(downcast.legacy())
+                    + "; declare upcastRequest(...) for the reverse conversion, too");
         }
-        downcasts.put(present, downcast);
+        downcasts.put(current, downcast);
     }
 
     /** Encodes a request in its earlier form; null if it has no downcast. */
     @Nullable
-    Encoded downcast(Object request) {
+    EncodedValue encodeDowncast(Object request) {
         Downcast downcast = downcasts.get(request.getClass());
         if (downcast == null) {
             return null;
         }
-        Declared earlier = Objects.requireNonNull(byName.get(wireName(downcast.earlier())));
+        RequestType legacy = Objects.requireNonNull(byName.get(wireName(downcast.legacy())));
         Object value = downcast.function().apply(request);
         if (value == null) {
             throw new UnserializableMessage(
-                    "the downcastRequest(...) of " + WireNames.readable(request.getClass()) + " returned null");
+                    "the downcastRequest(...) of " + WireNames.displayName(request.getClass()) + " returned null");
         }
-        return new Encoded(earlier.name(), earlier.request().encode(value));
+        return new EncodedValue(legacy.name(), legacy.request().encode(value));
     }
 
     /** The wire names of all forms that reach the handler of a class. */
-    List<String> namesOf(Class<?> request) {
+    List<String> wireNamesOf(Class<?> request) {
         return byName.values().stream()
-                .filter(declared -> declared.type() == request)
-                .map(Declared::name)
+                .filter(requestType -> requestType.type() == request)
+                .map(RequestType::name)
                 .sorted()
                 .toList();
     }
 
-    private static String describe(Declared declared, String where, WireShape shape) {
-        return declared.name() + shape.components(declared.request().type(), where) + " -> "
-                + shape.describe(declared.reply().type(), "the reply to " + where);
+    private static String describe(RequestType requestType, String location, SchemaDescriber describer) {
+        return requestType.name()
+                + describer.describeComponents(requestType.request().type(), location) + " -> "
+                + describer.describe(requestType.reply().type(), "the reply to " + location);
     }
 
     /** The request of that class. */
-    Declared of(Class<?> request) {
-        Declared declared = byClass.get(request);
-        if (declared == null) {
-            throw new UnserializableMessage(name + " has no request " + request.getName());
+    RequestType getByClass(Class<?> request) {
+        RequestType requestType = byClass.get(request);
+        if (requestType == null) {
+            throw new UnserializableMessage(entityName + " has no request " + request.getName());
         }
-        return declared;
+        return requestType;
     }
 
-    /** The request that has come; fails with {@link NotYet} when this release does not know it. */
-    Declared of(Encoded encoded) {
-        Declared declared = byName.get(encoded.name());
-        if (declared == null) {
-            throw new NotYet(name + " has no request [" + encoded.name() + "]");
+    /** The request that has come; fails with {@link ReleaseMismatchException} when this release does not know it. */
+    RequestType getByWireName(EncodedValue encoded) {
+        RequestType requestType = byName.get(encoded.name());
+        if (requestType == null) {
+            throw new ReleaseMismatchException(entityName + " has no request [" + encoded.name() + "]");
         }
-        return declared;
+        return requestType;
     }
 
     /** The reply type that a request declares. */
-    static JavaType replyOf(JavaType request) {
+    static JavaType resolveReplyType(JavaType request) {
         JavaType[] arguments = request.findTypeParameters(Request.class);
         if (arguments.length < 2) {
-            throw new IllegalArgumentException(WireNames.readable(request.getRawClass())
+            throw new IllegalArgumentException(WireNames.displayName(request.getRawClass())
                     + " declares no reply type; use Void, or in Kotlin Unit instead of Nothing");
         }
         return arguments[1];
     }
 
     /** The type of a request to an entity. One that a generic class of entities declares may have the type parameters of that class. */
-    static JavaType typeOf(Class<?> request, Class<?> entity) {
+    static JavaType resolveRequestType(Class<?> request, Class<?> entityClass) {
         int parameters = request.getTypeParameters().length;
         Class<?> outer = request.getEnclosingClass();
-        if (parameters == 0 || outer == null || !outer.isAssignableFrom(entity)) {
-            return WireCodec.types().constructType(request);
+        if (parameters == 0 || outer == null || !outer.isAssignableFrom(entityClass)) {
+            return WireCodec.typeFactory().constructType(request);
         }
-        JavaType[] known = WireCodec.types().constructType(entity).findTypeParameters(outer);
-        return known.length == parameters
-                ? WireCodec.types().constructParametricType(request, known)
-                : WireCodec.types().constructType(request);
+        JavaType[] typeArguments =
+                WireCodec.typeFactory().constructType(entityClass).findTypeParameters(outer);
+        return typeArguments.length == parameters
+                ? WireCodec.typeFactory().constructParametricType(request, typeArguments)
+                : WireCodec.typeFactory().constructType(request);
     }
 
-    private void put(Declared declared) {
-        Declared other = byName.putIfAbsent(declared.name(), declared);
+    private void register(RequestType requestType) {
+        RequestType other = byName.putIfAbsent(requestType.name(), requestType);
         if (other != null) {
-            throw new IllegalArgumentException(name + " has two requests with the wire name " + declared.name() + ": "
-                    + other.request().type().getRawClass().getName() + " and "
-                    + declared.request().type().getRawClass().getName()
-                    + "; give one of them another with @Wire");
+            throw new IllegalArgumentException(entityName + " has two requests with the wire name " + requestType.name()
+                    + ": " + other.request().type().getRawClass().getName() + " and "
+                    + requestType.request().type().getRawClass().getName()
+                    + "; give one of them a different name with @Wire");
         }
     }
 
-    private static void requireComplete(Class<?> entity, Set<Class<?>> handled, Set<Class<?>> upcast) {
-        for (Class<?> protocol : protocols(entity, handled)) {
-            for (Class<?> request : WireNames.leaves(protocol)) {
+    private static void requireAllHandled(Class<?> entityClass, Set<Class<?>> handled, Set<Class<?>> upcast) {
+        for (Class<?> protocol : findDeclaredRequestTypes(entityClass, handled)) {
+            for (Class<?> request : WireNames.leafSubtypes(protocol)) {
                 if (!handled.contains(request) && !upcast.contains(request)) {
-                    throw new IllegalArgumentException(entity.getSimpleName() + " has no handler for "
+                    throw new IllegalArgumentException(entityClass.getSimpleName() + " has no handler for "
                             + request.getSimpleName() + "; add on(" + request.getSimpleName()
                             + ".class, ...) to its constructor");
                 }
@@ -198,24 +203,26 @@ final class RequestTypes {
     }
 
     /** The sealed interfaces of the handled requests, and the requests declared inside the entity's class. */
-    private static Set<Class<?>> protocols(Class<?> entity, Set<Class<?>> handled) {
+    private static Set<Class<?>> findDeclaredRequestTypes(Class<?> entityClass, Set<Class<?>> handled) {
         Set<Class<?>> found = new LinkedHashSet<>();
-        for (Class<?> type = entity; type != Entity.class && type != null; type = type.getSuperclass()) {
+        for (Class<?> type = entityClass; type != Entity.class && type != null; type = type.getSuperclass()) {
             Arrays.stream(type.getDeclaredClasses())
                     .filter(nested -> Request.class.isAssignableFrom(nested))
-                    .filter(nested -> WireNames.isFamily(nested) || Component.isRecordLike(nested))
+                    .filter(nested -> WireNames.isSealedHierarchy(nested) || Component.isRecordLike(nested))
                     .forEach(found::add);
         }
-        List<Class<?>> open = new ArrayList<>(handled);
-        while (!open.isEmpty()) {
-            Class<?> member = open.remove(open.size() - 1);
+        List<Class<?>> pending = new ArrayList<>(handled);
+        while (!pending.isEmpty()) {
+            Class<?> member = pending.remove(pending.size() - 1);
             List<Class<?>> parents = new ArrayList<>(List.of(member.getInterfaces()));
             if (member.getSuperclass() != null) {
                 parents.add(member.getSuperclass());
             }
             for (Class<?> parent : parents) {
-                if (WireNames.isFamily(parent) && Request.class.isAssignableFrom(parent) && found.add(parent)) {
-                    open.add(parent);
+                if (WireNames.isSealedHierarchy(parent)
+                        && Request.class.isAssignableFrom(parent)
+                        && found.add(parent)) {
+                    pending.add(parent);
                 }
             }
         }

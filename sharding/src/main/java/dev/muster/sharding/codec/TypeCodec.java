@@ -21,23 +21,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TypeCodec {
     /** Encoded values up to this size hold no key, text or number that is too long for the reader. */
-    private static final int SHORT = 256;
+    private static final int MAX_UNVERIFIED_BYTES = 256;
 
     private final JavaType type;
-    private final String what;
+    private final String description;
     private volatile @Nullable ObjectWriter writer;
     private volatile @Nullable ObjectReader reader;
-    private volatile @Nullable ObjectReader wholeReader;
+    private volatile @Nullable ObjectReader strictReader;
 
-    /** For a type; {@code what} names its values in failures. */
-    TypeCodec(JavaType type, String what) {
+    /** For a type; {@code description} names its values in failures. */
+    TypeCodec(JavaType type, String description) {
         this.type = type;
-        this.what = what;
+        this.description = description;
     }
 
-    /** For a type that {@link WireCodec#storedName} accepts. */
+    /** For a type that {@link WireCodec#versionedTypeName} accepts. */
     public static TypeCodec of(Class<?> type) {
-        return new TypeCodec(WireCodec.types().constructType(type), type.getSimpleName());
+        return new TypeCodec(WireCodec.typeFactory().constructType(type), type.getSimpleName());
     }
 
     JavaType type() {
@@ -52,17 +52,17 @@ public final class TypeCodec {
     public Cbor encode(@Nullable Object value) {
         try {
             byte[] bytes = writer().writeValueAsBytes(value);
-            if (bytes.length > WireCodec.LARGEST_VALUE) {
-                throw new UnserializableMessage(what + " cannot be encoded: it has " + bytes.length
-                        + " bytes, more than the " + WireCodec.LARGEST_VALUE
+            if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
+                throw new UnserializableMessage(description + " cannot be encoded: it has " + bytes.length
+                        + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
                         + " that can be sent (muster.largest-message) or stored");
             }
-            if (bytes.length > SHORT) {
-                requireReadable(bytes);
+            if (bytes.length > MAX_UNVERIFIED_BYTES) {
+                requireWithinReadLimits(bytes);
             }
             return new Cbor(bytes);
         } catch (IOException failure) {
-            throw new UnserializableMessage(what + " cannot be encoded: " + text(failure), failure);
+            throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(failure), failure);
         }
     }
 
@@ -78,41 +78,41 @@ public final class TypeCodec {
     /**
      * Decodes a value whole or not at all, as a request must be.
      *
-     * @throws NotYet when it is sound, but has something that this release does not know
+     * @throws ReleaseMismatchException when it is sound, but has something that this release does not know
      */
     @Nullable
-    Object decodeWhole(Cbor encoded) {
+    Object decodeStrict(Cbor encoded) {
         try {
-            return decode(wholeReader(), encoded);
+            return decode(strictReader(), encoded);
         } catch (UnserializableMessage unreadable) {
-            if (isUnknown(unreadable.getCause())) {
-                throw new NotYet(String.valueOf(unreadable.getMessage()), unreadable);
+            if (isSchemaMismatch(unreadable.getCause())) {
+                throw new ReleaseMismatchException(String.valueOf(unreadable.getMessage()), unreadable);
             }
             throw unreadable;
         }
     }
 
-    private @Nullable Object decode(ObjectReader by, Cbor encoded) {
+    private @Nullable Object decode(ObjectReader objectReader, Cbor encoded) {
         try {
-            return by.readValue(encoded.bytes());
+            return objectReader.readValue(encoded.bytes());
         } catch (IOException failure) {
-            throw new UnserializableMessage(what + " cannot be decoded: " + text(failure), failure);
+            throw new UnserializableMessage(description + " cannot be decoded: " + messageOf(failure), failure);
         }
     }
 
     /** Whether a value could be read, but is none of its type: an enum constant, a member of a family, a component, a number that is too large. */
-    private static boolean isUnknown(@Nullable Throwable failure) {
+    private static boolean isSchemaMismatch(@Nullable Throwable failure) {
         return failure instanceof MismatchedInputException
                 || failure instanceof InputCoercionException
                 || (failure instanceof JsonMappingException && failure.getCause() instanceof InputCoercionException);
     }
 
-    private static @Nullable String text(IOException failure) {
-        return failure instanceof JsonProcessingException known ? known.getOriginalMessage() : failure.getMessage();
+    private static @Nullable String messageOf(IOException failure) {
+        return failure instanceof JsonProcessingException cached ? cached.getOriginalMessage() : failure.getMessage();
     }
 
     /** Reads every token as {@link #decode} would; Jackson's writer bounds the depth only. */
-    private static void requireReadable(byte[] bytes) throws IOException {
+    private static void requireWithinReadLimits(byte[] bytes) throws IOException {
         try (JsonParser in = WireCodec.MAPPER.createParser(bytes)) {
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
                 if (token == JsonToken.VALUE_STRING) {
@@ -125,29 +125,29 @@ public final class TypeCodec {
     }
 
     private ObjectWriter writer() {
-        ObjectWriter known = writer;
-        if (known == null) {
-            known = WireCodec.MAPPER.writerFor(type);
-            writer = known;
+        ObjectWriter cached = writer;
+        if (cached == null) {
+            cached = WireCodec.MAPPER.writerFor(type);
+            writer = cached;
         }
-        return known;
+        return cached;
     }
 
     private ObjectReader reader() {
-        ObjectReader known = reader;
-        if (known == null) {
-            known = WireCodec.MAPPER.readerFor(type);
-            reader = known;
+        ObjectReader cached = reader;
+        if (cached == null) {
+            cached = WireCodec.MAPPER.readerFor(type);
+            reader = cached;
         }
-        return known;
+        return cached;
     }
 
-    private ObjectReader wholeReader() {
-        ObjectReader known = wholeReader;
-        if (known == null) {
-            known = reader().withHandler(new UnknownComponents());
-            wholeReader = known;
+    private ObjectReader strictReader() {
+        ObjectReader cached = strictReader;
+        if (cached == null) {
+            cached = reader().withHandler(new UnknownComponentHandler());
+            strictReader = cached;
         }
-        return known;
+        return cached;
     }
 }

@@ -5,10 +5,10 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.codec.RequestTypes.Declared;
-import dev.muster.sharding.codec.Upcasts.Downcast;
-import dev.muster.sharding.saga.Run;
-import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.codec.RequestTypes.RequestType;
+import dev.muster.sharding.codec.UpcastRegistry.Downcast;
+import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.schema.EntitySchema;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,72 +21,76 @@ import org.jspecify.annotations.Nullable;
 public final class TypeProtocol {
     private final String name;
     private final RequestTypes requests;
-    private final Set<Class<?>> unchangeable = new HashSet<>();
-    private final Set<Class<?>> unchangeablyAnswered = new HashSet<>();
-    private final StoredForms events;
-    private final StoredForms states;
-    private final TreeSet<String> entries = new TreeSet<>();
+    private final Set<Class<?>> immutableRequests = new HashSet<>();
+    private final Set<Class<?>> requestsWithImmutableReply = new HashSet<>();
+    private final VersionedCodec events;
+    private final VersionedCodec states;
+    private final TreeSet<String> protocolLines = new TreeSet<>();
     private final Map<Class<?>, Downcast> downcasts;
-    private final Forms forms;
-    private final Set<String> statedNames;
-    private final boolean isNamed;
+    private final EntitySchema schema;
+    private final Set<String> explicitNames;
+    private final boolean hasExplicitName;
     private final boolean isDurable;
     private final boolean isEventSourced;
-    private final @Nullable StateForm stateForm;
+    private final @Nullable SnapshotSchema snapshotSchema;
     private final List<String> steps;
 
     /**
      * Checks and describes an entity type.
      *
-     * @param handled the request classes it has handlers for
+     * @param handledRequests the request classes it has handlers for
      * @param upcasts how it reads what was stored in an earlier form
      * @throws IllegalArgumentException when a request has no handler, two types share a name, a type cannot be serialized, or a
      *     version that may be stored cannot be read
      */
-    public TypeProtocol(Class<?> entity, Set<Class<?>> handled, Upcasts upcasts) {
-        this(entity, handled, upcasts, List.of());
+    public TypeProtocol(Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts) {
+        this(entityClass, handledRequests, upcasts, List.of());
     }
 
     /** The same for a workflow with these steps. */
-    public TypeProtocol(Class<?> entity, Set<Class<?>> handled, Upcasts upcasts, List<String> steps) {
+    public TypeProtocol(
+            Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts, List<String> steps) {
         this.steps = List.copyOf(steps);
-        this.name = WireNames.of(entity);
-        this.events = new StoredForms(name, "event");
-        this.states = new StoredForms(name, "state");
-        this.requests = new RequestTypes(entity, handled, upcasts.requests().keySet());
-        WireShape shape = new WireShape(name);
-        handled.forEach(request -> addRequest(request, shape));
-        upcasts.requests().forEach((earlier, upcast) -> entries.add(requests.addEarlier(earlier, upcast, shape)));
+        this.name = WireNames.nameOf(entityClass);
+        this.events = new VersionedCodec(name, "event");
+        this.states = new VersionedCodec(name, "state");
+        this.requests = new RequestTypes(
+                entityClass, handledRequests, upcasts.requestUpcasts().keySet());
+        SchemaDescriber describer = new SchemaDescriber(name);
+        handledRequests.forEach(request -> addRequest(request, describer));
+        upcasts.requestUpcasts()
+                .forEach((legacy, upcast) -> protocolLines.add(requests.addLegacy(legacy, upcast, describer)));
         upcasts.requestDowncasts().forEach(requests::addDowncast);
-        this.isDurable = isDurable(entity);
-        this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entity);
-        if (Workflow.class.isAssignableFrom(entity)) {
-            JavaType plan = WireCodec.types().constructType(entity).findTypeParameters(Workflow.class)[1];
-            addState(WireCodec.types().constructParametricType(Run.class, plan), shape);
+        this.isDurable = isDurable(entityClass);
+        this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entityClass);
+        if (Workflow.class.isAssignableFrom(entityClass)) {
+            JavaType plan = WireCodec.typeFactory().constructType(entityClass).findTypeParameters(Workflow.class)[1];
+            addState(WireCodec.typeFactory().constructParametricType(WorkflowState.class, plan), describer);
         } else if (isDurable) {
-            addState(stateOf(DurableEntity.class, entity), shape);
+            addState(resolveStateType(DurableEntity.class, entityClass), describer);
         } else if (isEventSourced) {
-            addEvents(entity, upcasts.applyVersion(), shape);
+            addEvents(entityClass, upcasts.applyVersion(), describer);
         }
-        addEarlier(upcasts, shape);
+        addLegacyVersions(upcasts, describer);
         this.downcasts = Map.copyOf(upcasts.downcasts());
-        downcasts.forEach((present, downcast) -> {
-            if (!(present == DurableEntity.class ? states : events).reads(downcast.earlier())) {
-                throw new IllegalArgumentException(WireNames.readable(downcast.earlier()) + ", which a downcast of "
-                        + name + " makes, cannot be read; declare an upcast from it, too");
+        downcasts.forEach((current, downcast) -> {
+            if (!(current == DurableEntity.class ? states : events).canDecode(downcast.legacy())) {
+                throw new IllegalArgumentException(WireNames.displayName(downcast.legacy())
+                        + ", the result of a downcast of " + name + ", cannot be read; declare an upcast from it, too");
             }
         });
-        events.requireAllVersions();
-        states.requireAllVersions();
-        this.stateForm = isEventSourced
-                ? new StateForm(name, states, stateOf(EventSourcedEntity.class, entity), upcasts.applyVersion())
+        events.requireAllVersionsReadable();
+        states.requireAllVersionsReadable();
+        this.snapshotSchema = isEventSourced
+                ? new SnapshotSchema(
+                        name, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
                 : null;
-        TreeSet<String> comparable = new TreeSet<>(entries);
-        comparable.addAll(shape.comparableParts());
-        this.forms = Forms.parse(comparable).getOrDefault(name, Forms.none(name));
-        this.statedNames = Set.copyOf(shape.statedNames());
-        this.isNamed = WireNames.isStated(entity);
-        entries.addAll(shape.parts());
+        TreeSet<String> comparable = new TreeSet<>(protocolLines);
+        comparable.addAll(describer.comparableLines());
+        this.schema = EntitySchema.parse(comparable).getOrDefault(name, EntitySchema.empty(name));
+        this.explicitNames = Set.copyOf(describer.explicitNames());
+        this.hasExplicitName = WireNames.hasExplicitName(entityClass);
+        protocolLines.addAll(describer.hashedLines());
     }
 
     /** The entity type's name. */
@@ -100,35 +104,37 @@ public final class TypeProtocol {
     }
 
     /** One line per type, sorted. */
-    public List<String> entries() {
-        return List.copyOf(entries);
+    public List<String> protocolLines() {
+        return List.copyOf(protocolLines);
     }
 
     /** The same for other releases to compare. */
-    public Forms forms() {
-        return forms;
+    public EntitySchema schema() {
+        return schema;
     }
 
     /** The names of components and requests that the code states with {@link dev.muster.sharding.Wire}. */
-    public Set<String> statedNames() {
-        return statedNames;
+    public Set<String> explicitNames() {
+        return explicitNames;
     }
 
     /**
-     * What this release stores in a new version that {@code reader} cannot read, and has no downcast for: requests that store it have to wait until
+     * What this release stores in a new version that {@code readerSchema} cannot read, and has no downcast for: requests that store it have to wait until
      * all members are of this release.
      */
-    public List<String> awaited(Forms reader) {
-        Set<String> converted = new HashSet<>();
-        downcasts.keySet().forEach(type -> converted.add(type == DurableEntity.class ? name : WireNames.of(type)));
-        return forms.newVersions(reader).stream()
-                .filter(each -> !converted.contains(each))
+    public List<String> findVersionsWithoutDowncast(EntitySchema readerSchema) {
+        Set<String> withDowncast = new HashSet<>();
+        downcasts
+                .keySet()
+                .forEach(type -> withDowncast.add(type == DurableEntity.class ? name : WireNames.nameOf(type)));
+        return schema.findUnreadableNewVersions(readerSchema).stream()
+                .filter(baseName -> !withDowncast.contains(baseName))
                 .toList();
     }
 
     /** Whether the code states the name of the entity type. */
-    public boolean isNamed() {
-        return isNamed;
+    public boolean hasExplicitName() {
+        return hasExplicitName;
     }
 
     /** Whether this entity type stores events. */
@@ -142,7 +148,7 @@ public final class TypeProtocol {
     }
 
     /** Whether anything of its entities is stored. */
-    public boolean isStored() {
+    public boolean isPersistent() {
         return isEventSourced || isDurable;
     }
 
@@ -151,10 +157,10 @@ public final class TypeProtocol {
      *
      * @throws IllegalStateException when nothing of them is stored
      */
-    public void requireStored() {
-        if (!isStored()) {
+    public void requireIdempotencySupport() {
+        if (!isPersistent()) {
             throw new IllegalStateException("once(...) is for entities that store their events or their state; " + name
-                    + " stores nothing, so it could not know after a failure what it has answered");
+                    + " stores nothing, so it would lose its replies after a failure");
         }
     }
 
@@ -163,71 +169,73 @@ public final class TypeProtocol {
      *
      * @throws IllegalArgumentException when nothing of them is stored
      */
-    public static void requireRemembers(Class<?> entity) {
-        requireRemembers(WireNames.of(entity), isDurable(entity) || EventSourcedEntity.class.isAssignableFrom(entity));
+    public static void requireInboxSupport(Class<?> entityClass) {
+        requireInboxSupport(
+                WireNames.nameOf(entityClass),
+                isDurable(entityClass) || EventSourcedEntity.class.isAssignableFrom(entityClass));
     }
 
     /** The same for entities of this type. */
-    public void requireRemembers() {
-        requireRemembers(name, isStored());
+    public void requireInboxSupport() {
+        requireInboxSupport(name, isPersistent());
     }
 
-    private static void requireRemembers(String name, boolean isStored) {
-        if (!isStored) {
+    private static void requireInboxSupport(String name, boolean isPersistent) {
+        if (!isPersistent) {
             throw new IllegalArgumentException(
                     name
                             + " stores nothing, so it could not know which messages it has handled; send it requests by tell(...) or ask(...)");
         }
     }
 
-    private static boolean isDurable(Class<?> entity) {
-        return DurableEntity.class.isAssignableFrom(entity) || Workflow.class.isAssignableFrom(entity);
+    private static boolean isDurable(Class<?> entityClass) {
+        return DurableEntity.class.isAssignableFrom(entityClass) || Workflow.class.isAssignableFrom(entityClass);
     }
 
     /** Encodes a request. */
-    public Encoded request(Object request) {
-        Declared declared = requests.of(request.getClass());
-        return new Encoded(declared.name(), declared.request().encode(request));
+    public EncodedValue encodeRequest(Object request) {
+        RequestType requestType = requests.getByClass(request.getClass());
+        return new EncodedValue(requestType.name(), requestType.request().encode(request));
     }
 
     /**
      * Decodes a request, and upcasts it if it has an earlier form.
      *
-     * @throws NotYet when this release does not know it, or something in it that matters
+     * @throws ReleaseMismatchException when this release does not know it, or something in it that matters
      */
-    public Object request(Encoded encoded) {
-        Declared declared = requests.of(encoded);
-        Object value = declared.request().decodeWhole(encoded.cbor());
+    public Object decodeRequest(EncodedValue encoded) {
+        RequestType requestType = requests.getByWireName(encoded);
+        Object value = requestType.request().decodeStrict(encoded.cbor());
         if (value == null) {
             throw new UnserializableMessage("the request [" + encoded.name() + "] of " + name + " is null");
         }
-        Function<Object, Object> upcast = declared.upcast();
-        return upcast == null ? value : upcast(encoded.name(), value, upcast);
+        Function<Object, Object> upcast = requestType.upcast();
+        return upcast == null ? value : applyRequestUpcast(encoded.name(), value, upcast);
     }
 
-    private Object upcast(String earlierName, Object earlier, Function<Object, Object> upcast) {
-        String label = "the upcastRequest(...) for [" + earlierName + "] of " + name;
-        Object present;
+    private Object applyRequestUpcast(String legacyName, Object legacy, Function<Object, Object> upcast) {
+        String label = "the upcastRequest(...) for [" + legacyName + "] of " + name;
+        Object current;
         try {
-            present = upcast.apply(earlier);
+            current = upcast.apply(legacy);
         } catch (Throwable thrown) { // user code, which runs outside of the boundary around handlers
             throw new UnserializableMessage(label + " threw " + thrown, thrown);
         }
-        if (present == null) {
+        if (current == null) {
             throw new UnserializableMessage(label + " returned null");
         }
-        return present;
+        return current;
     }
 
     /** Encodes a request in the earlier form that its downcast makes; null if it has none. */
     @Nullable
-    Encoded earlierRequest(Object request) {
-        return requests.downcast(request);
+    EncodedValue encodeDowncastRequest(Object request) {
+        return requests.encodeDowncast(request);
     }
 
     /** The wire names of a request and of the earlier forms that are upcast to it. */
-    List<String> requestNames(Class<?> request) {
-        return requests.namesOf(request);
+    List<String> requestWireNames(Class<?> request) {
+        return requests.wireNamesOf(request);
     }
 
     /**
@@ -236,71 +244,73 @@ public final class TypeProtocol {
      * @param storedName the wire name stored with the reply, which has no version
      */
     public boolean isSameRequest(String storedName, Class<?> request) {
-        return storedName.equals(WireNames.of(request))
-                || requestNames(request).stream().map(Forms::plain).anyMatch(storedName::equals);
+        return storedName.equals(WireNames.nameOf(request))
+                || requestWireNames(request).stream()
+                        .map(EntitySchema::stripVersion)
+                        .anyMatch(storedName::equals);
     }
 
     /**
      * The class of an encoded request, after its upcast if it has one.
      *
-     * @throws NotYet when this release does not know it
+     * @throws ReleaseMismatchException when this release does not know it
      */
-    public Class<?> requestClass(Encoded encoded) {
-        return requests.of(encoded).type();
+    public Class<?> requestClass(EncodedValue encoded) {
+        return requests.getByWireName(encoded).type();
     }
 
     /** Encodes the reply to a request. */
-    public Cbor reply(Class<?> request, @Nullable Object reply) {
-        return requests.of(request).reply().encode(reply);
+    public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
+        return requests.getByClass(request).reply().encode(reply);
     }
 
     /** Decodes the reply to a request. */
-    public @Nullable Object reply(Class<?> request, Cbor reply) {
-        return requests.of(request).reply().decode(reply);
+    public @Nullable Object decodeReply(Class<?> request, Cbor reply) {
+        return requests.getByClass(request).reply().decode(reply);
     }
 
     /** Whether a request of that class may go to an entity of this process as it is: nobody can change it. */
-    public boolean travelsAsIs(Class<?> request) {
-        return unchangeable.contains(request);
+    public boolean isImmutableRequest(Class<?> request) {
+        return immutableRequests.contains(request);
     }
 
     /** Whether the reply to a request of that class may go to who asked in this process as it is. */
-    public boolean replyTravelsAsIs(Class<?> request) {
-        return unchangeablyAnswered.contains(request);
+    public boolean hasImmutableReply(Class<?> request) {
+        return requestsWithImmutableReply.contains(request);
     }
 
     /** Encodes an event. */
-    public Encoded event(Object event) {
-        return events.encoded(WireNames.of(event.getClass()), event);
+    public EncodedValue encodeEvent(Object event) {
+        return events.encodeCurrent(WireNames.nameOf(event.getClass()), event);
     }
 
     /** The event in the earlier form that the entity's code makes of it, encoded; null if it makes none. */
     @Nullable
-    Encoded earlierEvent(Object event) {
+    EncodedValue encodeDowncastEvent(Object event) {
         Downcast downcast = downcasts.get(event.getClass());
         return downcast == null
                 ? null
-                : events.encodedEarlier(
-                        WireNames.of(downcast.earlier()), downcast.function().apply(event));
+                : events.encodeLegacy(
+                        WireNames.nameOf(downcast.legacy()), downcast.function().apply(event));
     }
 
     /** The state in the earlier form that the entity's code makes of it, encoded; null if it makes none. */
     @Nullable
-    Encoded earlierState(Object state) {
+    EncodedValue encodeDowncastState(Object state) {
         Downcast downcast = downcasts.get(DurableEntity.class);
         return downcast == null
                 ? null
-                : states.encodedEarlier(name, downcast.function().apply(state));
+                : states.encodeLegacy(name, downcast.function().apply(state));
     }
 
     /** Decodes an event, stored in whatever form. */
-    public Object event(Encoded stored) {
-        return events.decoded(stored);
+    public Object decodeEvent(EncodedValue stored) {
+        return events.decodeAndUpcast(stored);
     }
 
     /** Encodes an event as a release has stored it in which its class was what it is here: in the present form, or an earlier one. */
-    public Encoded storedEvent(Object event) {
-        return events.encodedAsStored(WireNames.of(event.getClass()), event);
+    public EncodedValue encodeEventAsDeclaredVersion(Object event) {
+        return events.encodeAsDeclaredVersion(WireNames.nameOf(event.getClass()), event);
     }
 
     /**
@@ -308,103 +318,106 @@ public final class TypeProtocol {
      *
      * @throws UnserializableMessage also when the events must say what it lacks
      */
-    public Encoded storedState(Object state) {
-        Encoded stored = states.encodedAsStored(name, state);
-        if (stateForm != null && !stateForm.doesWithoutEvents(stored)) {
-            throw new UnserializableMessage(
-                    "the state [" + stored.name() + "] of " + name
-                            + " lacks a component, so it is made anew of its events; where they are deleted, the entity does not start: give"
-                            + " the state the next @Wire(version = ...), and say by upcastState(...) what the former one means");
+    public EncodedValue encodeStateAsDeclaredVersion(Object state) {
+        EncodedValue stored = states.encodeAsDeclaredVersion(name, state);
+        if (snapshotSchema != null && !snapshotSchema.isUsableWithoutEvents(stored)) {
+            throw new UnserializableMessage("the state [" + stored.name() + "] of " + name
+                    + " lacks a component, so it is rebuilt from its events, and the entity cannot "
+                    + "start if they were deleted; give the state the next @Wire(version = ...), and "
+                    + "convert the previous version with upcastState(...)");
         }
         return stored;
     }
 
     /** Encodes the state. */
-    public Encoded state(Object value) {
-        return states.encoded(name, value);
+    public EncodedValue encodeState(Object value) {
+        return states.encodeCurrent(name, value);
     }
 
     /** What another release has put into a stored state of the present form. */
-    public KeptComponents keptIn(Encoded stored) {
+    public PreservedComponents extractPreservedComponents(EncodedValue stored) {
         JavaType type = states.typeOf(stored.name());
-        return type == null || !states.isPresent(name, stored.name())
-                ? KeptComponents.NONE
-                : KeptComponents.of(type, stored);
+        return type == null || !states.isCurrentVersion(name, stored.name())
+                ? PreservedComponents.NONE
+                : PreservedComponents.extract(type, stored);
     }
 
     /** Decodes the state, stored in whatever form. */
-    public Object state(Encoded stored) {
-        return states.decoded(stored);
+    public Object decodeState(EncodedValue stored) {
+        return states.decodeAndUpcast(stored);
     }
 
     /** The form of the state of an entity type that stores events. */
-    public StateForm stateForm() {
-        if (stateForm == null) {
-            throw new AssertionError(name + " stores no events");
+    public SnapshotSchema snapshotSchema() {
+        if (snapshotSchema == null) {
+            throw new AssertionError(name + " is not event sourced");
         }
-        return stateForm;
+        return snapshotSchema;
     }
 
-    private void addRequest(Class<?> request, WireShape shape) {
-        entries.add(requests.add(request, shape));
-        if (WireShape.isUnchangeable(requests.of(request).request().type())) {
-            unchangeable.add(request);
+    private void addRequest(Class<?> request, SchemaDescriber describer) {
+        protocolLines.add(requests.add(request, describer));
+        if (SchemaDescriber.isDeeplyImmutable(
+                requests.getByClass(request).request().type())) {
+            immutableRequests.add(request);
         }
-        if (WireShape.isUnchangeable(requests.of(request).reply().type())) {
-            unchangeablyAnswered.add(request);
+        if (SchemaDescriber.isDeeplyImmutable(
+                requests.getByClass(request).reply().type())) {
+            requestsWithImmutableReply.add(request);
         }
     }
 
-    private void addEarlier(Upcasts upcasts, WireShape shape) {
-        upcasts.forEach(
-                (earlier, upcast) -> {
-                    JavaType type = WireCodec.types().constructType(earlier);
-                    events.addEarlier(WireNames.of(earlier), type, upcast);
-                    describeEarlier("event " + WireNames.of(earlier), type, shape);
+    private void addLegacyVersions(UpcastRegistry upcasts, SchemaDescriber describer) {
+        upcasts.forEachUpcast(
+                (legacy, upcast) -> {
+                    JavaType type = WireCodec.typeFactory().constructType(legacy);
+                    events.addLegacy(WireNames.nameOf(legacy), type, upcast);
+                    addLegacyLine("event " + WireNames.nameOf(legacy), type, describer);
                 },
-                (earlier, upcast) -> {
-                    JavaType type = WireCodec.types().constructType(earlier);
-                    states.addEarlier(name, type, upcast);
-                    describeEarlier("state", type, shape);
+                (legacy, upcast) -> {
+                    JavaType type = WireCodec.typeFactory().constructType(legacy);
+                    states.addLegacy(name, type, upcast);
+                    addLegacyLine("state", type, describer);
                 });
     }
 
-    private void addState(JavaType type, WireShape shape) {
-        states.addPresent(name, type);
-        entries.add(versioned(name + " state", type) + " " + shape.describe(type, "the state of " + name));
+    private void addState(JavaType type, SchemaDescriber describer) {
+        states.addCurrent(name, type);
+        protocolLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
     }
 
-    private static JavaType stateOf(Class<?> kind, Class<?> entity) {
-        return WireCodec.types().constructType(entity).findTypeParameters(kind)[1];
+    private static JavaType resolveStateType(Class<?> baseClass, Class<?> entityClass) {
+        return WireCodec.typeFactory().constructType(entityClass).findTypeParameters(baseClass)[1];
     }
 
-    private void describeEarlier(String what, JavaType type, WireShape shape) {
-        String where = "the earlier form " + WireNames.readable(type.getRawClass());
-        String form = Component.isRecordLike(type.getRawClass())
-                ? shape.components(type, where)
-                : " " + shape.describe(type, where);
-        entries.add(versioned(name + " earlier " + what, type) + form);
+    private void addLegacyLine(String subject, JavaType type, SchemaDescriber describer) {
+        String location = "the earlier form " + WireNames.displayName(type.getRawClass());
+        String description = Component.isRecordLike(type.getRawClass())
+                ? describer.describeComponents(type, location)
+                : " " + describer.describe(type, location);
+        protocolLines.add(withVersion(name + " earlier " + subject, type) + description);
     }
 
-    private static String versioned(String plain, JavaType type) {
-        return StoredForms.name(plain, WireNames.version(type.getRawClass()));
+    private static String withVersion(String baseName, JavaType type) {
+        return VersionedCodec.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
     }
 
-    private void addEvents(Class<?> entity, int applyVersion, WireShape shape) {
-        JavaType[] parameters = WireCodec.types().constructType(entity).findTypeParameters(EventSourcedEntity.class);
-        for (Class<?> event : WireNames.leaves(parameters[2].getRawClass())) {
+    private void addEvents(Class<?> entityClass, int applyVersion, SchemaDescriber describer) {
+        JavaType[] parameters =
+                WireCodec.typeFactory().constructType(entityClass).findTypeParameters(EventSourcedEntity.class);
+        for (Class<?> event : WireNames.leafSubtypes(parameters[2].getRawClass())) {
             if (!Component.isRecordLike(event) || event.getTypeParameters().length > 0) {
-                throw new IllegalArgumentException("the event " + WireNames.readable(event) + " of " + name
-                        + " must be a record without type parameters" + WireShape.kotlinHint(event));
+                throw new IllegalArgumentException("the event " + WireNames.displayName(event) + " of " + name
+                        + " must be a record without type parameters" + SchemaDescriber.kotlinHint(event));
             }
-            JavaType type = WireCodec.types().constructType(event);
-            events.addPresent(WireNames.of(event), type);
-            entries.add(versioned(name + " event " + WireNames.of(event), type)
-                    + shape.components(type, WireNames.readable(event)));
+            JavaType type = WireCodec.typeFactory().constructType(event);
+            events.addCurrent(WireNames.nameOf(event), type);
+            protocolLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
+                    + describer.describeComponents(type, WireNames.displayName(event)));
         }
-        addState(stateOf(EventSourcedEntity.class, entity), shape);
+        addState(resolveStateType(EventSourcedEntity.class, entityClass), describer);
         if (applyVersion > 1) { // where nobody says so, the hash is as it always was
-            entries.add(name + " apply " + applyVersion);
+            protocolLines.add(name + " apply " + applyVersion);
         }
     }
 }

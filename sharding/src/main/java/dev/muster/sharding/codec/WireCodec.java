@@ -51,27 +51,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WireCodec {
     /** How many bytes a value may have, as a message or in the store. */
-    public static final int LARGEST_VALUE = 16 << 20;
+    public static final int MAX_VALUE_BYTES = 16 << 20;
 
     /** How deep a value may be nested. */
-    static final int DEEPEST = 100;
+    static final int MAX_NESTING_DEPTH = 100;
 
     /** How many characters the key of a map may have. */
-    public static final int LONGEST_KEY = 50_000;
+    public static final int MAX_KEY_CHARS = 50_000;
 
-    static final ObjectMapper MAPPER = mapper();
+    static final ObjectMapper MAPPER = createMapper();
 
     private WireCodec() {}
 
-    private record Sample(long number, String text, List<String> more) {}
+    private record WarmUpSample(long number, String text, List<String> more) {}
 
     /** Loads the hundreds of classes that the first value needs, so that the first request does not wait for them. */
     public static void warmUp() {
-        TypeCodec codec = TypeCodec.of(Sample.class);
-        codec.decodeWhole(codec.encode(new Sample(0, "", List.of())));
+        TypeCodec codec = TypeCodec.of(WarmUpSample.class);
+        codec.decodeStrict(codec.encode(new WarmUpSample(0, "", List.of())));
     }
 
-    static TypeFactory types() {
+    static TypeFactory typeFactory() {
         return MAPPER.getTypeFactory();
     }
 
@@ -80,13 +80,13 @@ public final class WireCodec {
      *
      * @throws IllegalArgumentException if it is not made of what may be stored
      */
-    public static String storedName(Class<?> type) {
-        String name = new WireShape("").describe(types().constructType(type), WireNames.readable(type));
-        return WireNames.version(type) == 1 ? name : name + " version " + WireNames.version(type);
+    public static String versionedTypeName(Class<?> type) {
+        String name = new SchemaDescriber("").describe(typeFactory().constructType(type), WireNames.displayName(type));
+        return WireNames.versionOf(type) == 1 ? name : name + " version " + WireNames.versionOf(type);
     }
 
     /** An encoded value as a tree, to look into it without its types. */
-    public static JsonNode tree(byte[] bytes) {
+    public static JsonNode readTree(byte[] bytes) {
         try {
             return MAPPER.readTree(bytes);
         } catch (IOException failure) {
@@ -94,8 +94,8 @@ public final class WireCodec {
         }
     }
 
-    /** A tree as it came from {@link #tree}, or changed since. */
-    static Cbor encode(JsonNode tree) {
+    /** A tree as it came from {@link #readTree}, or changed since. */
+    static Cbor encodeTree(JsonNode tree) {
         try {
             return new Cbor(MAPPER.writeValueAsBytes(tree));
         } catch (JsonProcessingException failure) {
@@ -103,29 +103,29 @@ public final class WireCodec {
         }
     }
 
-    private static ObjectMapper mapper() {
+    private static ObjectMapper createMapper() {
         CBORFactory factory = CBORFactory.builder()
                 .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxNestingDepth(DEEPEST)
-                        .maxNameLength(LONGEST_KEY)
-                        .maxStringLength(LARGEST_VALUE)
+                        .maxNestingDepth(MAX_NESTING_DEPTH)
+                        .maxNameLength(MAX_KEY_CHARS)
+                        .maxStringLength(MAX_VALUE_BYTES)
                         .build())
                 .streamWriteConstraints(StreamWriteConstraints.builder()
-                        .maxNestingDepth(DEEPEST)
+                        .maxNestingDepth(MAX_NESTING_DEPTH)
                         .build())
                 .build();
         SimpleModule values = new SimpleModule("muster-values");
-        ExactNumbers.addTo(values);
-        Texts.addTo(values);
+        ExactNumberDeserializer.registerAll(values);
+        TextValueCodecs.registerAll(values);
         values.addAbstractTypeMapping(Set.class, LinkedHashSet.class); // in the order in which it was sent
         ObjectMapper mapper = new ObjectMapper(factory);
         mapper.configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
         mapper.registerModule(values);
-        mapper.registerModule(new Optionals());
+        mapper.registerModule(new OptionalModule());
         mapper.registerModule(new KotlinModule());
-        mapper.getSerializerProvider().setNullKeySerializer(new NullKeys());
+        mapper.getSerializerProvider().setNullKeySerializer(new NullKeyRejector());
         mapper.setAnnotationIntrospector(new WireIntrospector());
-        mapper.setAccessorNaming(new ComponentsOnly());
+        mapper.setAccessorNaming(new ComponentOnlyNaming());
         mapper.disable(SerializationFeature.FAIL_ON_EMPTY_BEANS);
         mapper.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         mapper.enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
@@ -136,8 +136,8 @@ public final class WireCodec {
     }
 
     /** Refuses a map with a null key in words that its author understands. */
-    private static final class NullKeys extends StdSerializer<Object> {
-        NullKeys() {
+    private static final class NullKeyRejector extends StdSerializer<Object> {
+        NullKeyRejector() {
             super(Object.class);
         }
 
@@ -148,7 +148,7 @@ public final class WireCodec {
     }
 
     /** A record is its components: what else it has a {@code getX()} or {@code isX()} for would take the place of {@code x()}. */
-    private static final class ComponentsOnly extends DefaultAccessorNamingStrategy.Provider {
+    private static final class ComponentOnlyNaming extends DefaultAccessorNamingStrategy.Provider {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -175,23 +175,23 @@ public final class WireCodec {
         @Override
         public @Nullable TypeResolverBuilder<?> findTypeResolver(
                 MapperConfig<?> config, AnnotatedClass annotated, JavaType baseType) {
-            return WireNames.isFamily(annotated.getRawType())
+            return WireNames.isSealedHierarchy(annotated.getRawType())
                     ? new StdTypeResolverBuilder().init(TYPE_PROPERTY, null)
                     : null;
         }
 
         @Override
         public @Nullable List<NamedType> findSubtypes(Annotated annotated) {
-            return WireNames.isFamily(annotated.getRawType())
-                    ? WireNames.leaves(annotated.getRawType()).stream()
-                            .map(leaf -> new NamedType(leaf, WireNames.of(leaf)))
+            return WireNames.isSealedHierarchy(annotated.getRawType())
+                    ? WireNames.leafSubtypes(annotated.getRawType()).stream()
+                            .map(leaf -> new NamedType(leaf, WireNames.nameOf(leaf)))
                             .toList()
                     : null;
         }
 
         @Override
         public String findTypeName(AnnotatedClass annotated) {
-            return WireNames.of(annotated.getRawType());
+            return WireNames.nameOf(annotated.getRawType());
         }
 
         /** A Kotlin class is written from the fields of its components, which are named below, and never from a getter. */
@@ -206,39 +206,41 @@ public final class WireCodec {
         public @Nullable PropertyName findNameForSerialization(Annotated annotated) {
             if (annotated instanceof AnnotatedField field
                     && KotlinClass.isDataClassOrObject(field.getDeclaringClass())) {
-                return Component.of(field.getDeclaringClass()).stream()
+                return Component.listOf(field.getDeclaringClass()).stream()
                         .filter(component -> component.name().equals(field.getName()))
                         .findFirst()
-                        .map(component -> PropertyName.construct(WireNames.of(component)))
+                        .map(component -> PropertyName.construct(WireNames.nameOf(component)))
                         .orElse(null);
             }
-            return stated(annotated);
+            return findExplicitName(annotated);
         }
 
         @Override
         public @Nullable PropertyName findNameForDeserialization(Annotated annotated) {
-            return stated(annotated);
+            return findExplicitName(annotated);
         }
 
         /** The name that the code states for a component: Java keeps it at the component, which Jackson does not look at. */
-        private static @Nullable PropertyName stated(Annotated annotated) {
+        private static @Nullable PropertyName findExplicitName(Annotated annotated) {
             if (!(annotated instanceof AnnotatedMember member)
                     || !member.getDeclaringClass().isRecord()) {
                 return null;
             }
-            List<Component> components = Component.of(member.getDeclaringClass());
+            List<Component> components = Component.listOf(member.getDeclaringClass());
             if (annotated instanceof AnnotatedParameter parameter) {
-                return parameter.getIndex() < components.size() ? named(components.get(parameter.getIndex())) : null;
+                return parameter.getIndex() < components.size()
+                        ? toPropertyName(components.get(parameter.getIndex()))
+                        : null;
             }
             return components.stream()
                     .filter(component -> component.name().equals(member.getName()))
                     .findFirst()
-                    .map(WireIntrospector::named)
+                    .map(WireIntrospector::toPropertyName)
                     .orElse(null);
         }
 
-        private static @Nullable PropertyName named(Component component) {
-            String name = component.statedName();
+        private static @Nullable PropertyName toPropertyName(Component component) {
+            String name = component.explicitName();
             return name.isEmpty() ? null : PropertyName.construct(name);
         }
     }

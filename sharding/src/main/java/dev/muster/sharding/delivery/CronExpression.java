@@ -1,6 +1,6 @@
 package dev.muster.sharding.delivery;
 
-import dev.muster.sharding.delivery.CronField.Values;
+import dev.muster.sharding.delivery.CronField.ParsedField;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.temporal.ChronoUnit;
@@ -12,10 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cron expression in the dialect of crontab(5). It matches local times; {@link Recurrence} adds the time zone.
  *
- * @param needsBothDays whether a date must match both day fields, rather than either one
+ * @param requiresBothDayFields whether a date must match both day fields, rather than either one
  */
 record CronExpression(
-        Values minutes, Values hours, Values daysOfMonth, Values months, Values daysOfWeek, boolean needsBothDays) {
+        ParsedField minutes,
+        ParsedField hours,
+        ParsedField daysOfMonth,
+        ParsedField months,
+        ParsedField daysOfWeek,
+        boolean requiresBothDayFields) {
 
     /**
      * Parses an expression, or several alternatives. Those are an extension of crontab(5), and are written either as
@@ -24,10 +29,10 @@ record CronExpression(
      * @throws IllegalArgumentException if the text is malformed
      */
     static List<CronExpression> parseAll(String text) {
-        List<CronExpression> all = new ArrayList<>();
-        for (String alternative : split(text, "\\|\\|")) {
-            List<List<String>> fields = split(expandNickname(alternative.trim()), "\\s+").stream()
-                    .map(field -> split(field, "\\|"))
+        List<CronExpression> expressions = new ArrayList<>();
+        for (String alternative : splitNonEmpty(text, "\\|\\|")) {
+            List<List<String>> fields = splitNonEmpty(expandNickname(alternative.trim()), "\\s+").stream()
+                    .map(field -> splitNonEmpty(field, "\\|"))
                     .toList();
             if (fields.size() != CronField.values().length) {
                 throw new IllegalArgumentException("it must have 5 fields, but has " + fields.size());
@@ -37,14 +42,14 @@ record CronExpression(
                 throw new IllegalArgumentException("all fields with '|' must have the same number of alternatives");
             }
             for (int index = 0; index < count; index++) {
-                all.add(parse(fields, index));
+                expressions.add(parseAlternative(fields, index));
             }
         }
-        return List.copyOf(all);
+        return List.copyOf(expressions);
     }
 
     /** Ignores trailing separators, as earlier releases did, but never returns an empty list. */
-    private static List<String> split(String text, String separator) {
+    private static List<String> splitNonEmpty(String text, String separator) {
         List<String> parts = List.of(text.split(separator, 0));
         return parts.isEmpty() ? List.of("") : parts;
     }
@@ -65,15 +70,16 @@ record CronExpression(
         };
     }
 
-    private static CronExpression parse(List<List<String>> fields, int alternative) {
-        List<Values> parsed = new ArrayList<>();
+    private static CronExpression parseAlternative(List<List<String>> fields, int alternative) {
+        List<ParsedField> parsed = new ArrayList<>();
         for (CronField field : CronField.values()) {
             List<String> texts = fields.get(parsed.size());
             parsed.add(field.parse(texts.get(texts.size() == 1 ? 0 : alternative)));
         }
-        boolean needsBothDays = parsed.get(2).startsWithStar() || parsed.get(4).startsWithStar();
+        boolean requiresBothDayFields =
+                parsed.get(2).startsWithStar() || parsed.get(4).startsWithStar();
         return new CronExpression(
-                parsed.get(0), parsed.get(1), parsed.get(2), parsed.get(3), parsed.get(4), needsBothDays);
+                parsed.get(0), parsed.get(1), parsed.get(2), parsed.get(3), parsed.get(4), requiresBothDayFields);
     }
 
     /** Returns this expression as earlier releases read it: either day field suffices unless one is just a star. */
@@ -89,7 +95,7 @@ record CronExpression(
 
     /** Returns the first matching minute after a time, or null if there is none up to the end of {@code lastYear}. */
     @Nullable
-    LocalDateTime next(LocalDateTime after, int lastYear) {
+    LocalDateTime nextMatchAfter(LocalDateTime after, int lastYear) {
         LocalDateTime time = after.truncatedTo(ChronoUnit.MINUTES).plusMinutes(1);
         while (time.getYear() <= lastYear) {
             LocalDate date = time.toLocalDate();
@@ -109,12 +115,12 @@ record CronExpression(
     }
 
     private boolean matchesDay(LocalDate date) {
-        boolean inMonth = daysOfMonth.contains(date.getDayOfMonth());
-        boolean inWeek = daysOfWeek.contains(date.getDayOfWeek().getValue() % 7);
-        return needsBothDays ? inMonth && inWeek : inMonth || inWeek;
+        boolean matchesDayOfMonth = daysOfMonth.contains(date.getDayOfMonth());
+        boolean matchesDayOfWeek = daysOfWeek.contains(date.getDayOfWeek().getValue() % 7);
+        return requiresBothDayFields ? matchesDayOfMonth && matchesDayOfWeek : matchesDayOfMonth || matchesDayOfWeek;
     }
 
-    String text() {
+    String toText() {
         return String.join(" ", minutes.text(), hours.text(), daysOfMonth.text(), months.text(), daysOfWeek.text());
     }
 }

@@ -18,7 +18,7 @@ enum CronField {
      * @param bits has bit n set if the value n matches
      * @param text the field in the numeric form that all releases can parse
      */
-    record Values(long bits, String text) {
+    record ParsedField(long bits, String text) {
         boolean contains(int value) {
             return (bits >>> value & 1) != 0;
         }
@@ -47,15 +47,15 @@ enum CronField {
     }
 
     /** Parses a list of values, ranges and steps, or throws {@link IllegalArgumentException}. */
-    Values parse(String field) {
+    ParsedField parse(String field) {
         long bits = 0;
         StringJoiner text = new StringJoiner(",");
         for (String item : field.toUpperCase(Locale.ROOT).split(",", -1)) {
-            Values values = parseItem(withoutIgnoredSuffix(item.trim()));
-            bits |= values.bits();
-            text.add(values.text());
+            ParsedField parsedField = parseItem(withoutIgnoredSuffix(item.trim()));
+            bits |= parsedField.bits();
+            text.add(parsedField.text());
         }
-        return new Values(bits, text.toString());
+        return new ParsedField(bits, text.toString());
     }
 
     /** Earlier releases accepted and ignored a stray suffix, as in {@code 1-5-} or {@code 1-9/2/1}. */
@@ -72,22 +72,22 @@ enum CronField {
         return end < item.length() && rest.indexOf(item.charAt(end)) >= 0 ? rest : item;
     }
 
-    private Values parseItem(String item) {
+    private ParsedField parseItem(String item) {
         int slash = item.indexOf('/');
         String range = slash < 0 ? item : item.substring(0, slash);
-        int step = slash < 0 ? 1 : step(item.substring(slash + 1));
+        int step = slash < 0 ? 1 : parseStep(item.substring(slash + 1));
         if (range.trim().equals("*") || (slash >= 0 && range.trim().isEmpty())) {
-            return values(min, max, step, "*");
+            return selectRange(min, max, step, "*");
         }
         int dash = range.indexOf('-');
-        int first = value(dash < 0 ? range : range.substring(0, dash));
+        int first = parseValue(dash < 0 ? range : range.substring(0, dash));
         if (dash < 0) {
             first = this == DAY_OF_WEEK ? first % 7 : first;
             return slash < 0
-                    ? values(first, first, 1, Integer.toString(first))
-                    : values(first, max, step, step == 1 ? first + "-" + max : Integer.toString(first));
+                    ? selectRange(first, first, 1, Integer.toString(first))
+                    : selectRange(first, max, step, step == 1 ? first + "-" + max : Integer.toString(first));
         }
-        int last = value(range.substring(dash + 1));
+        int last = parseValue(range.substring(dash + 1));
         if (this == DAY_OF_WEEK && first > last) { // Sunday is both 0 and 7, so it can begin or end a range.
             first = first == 7 ? 0 : first;
             last = last == 0 && first > 0 ? 7 : last;
@@ -96,24 +96,24 @@ enum CronField {
             throw new IllegalArgumentException(
                     "a range of the " + label + " must ascend; write a list of two ranges instead");
         }
-        return values(first, last, step, first + "-" + last);
+        return selectRange(first, last, step, first + "-" + last);
     }
 
-    private Values values(int first, int last, int step, String range) {
+    private ParsedField selectRange(int first, int last, int step, String range) {
         long bits = 0;
         for (int value = first; value <= last; value += step) {
             bits |= 1L << (this == DAY_OF_WEEK ? value % 7 : value);
         }
         // Earlier releases refuse a step that spans the whole field, so store the only value that it selects.
         if (step > max || (Long.bitCount(bits) == 1 && !range.equals("*"))) {
-            return new Values(bits, Integer.toString(first));
+            return new ParsedField(bits, Integer.toString(first));
         }
-        return new Values(bits, step == 1 ? range : range + "/" + step);
+        return new ParsedField(bits, step == 1 ? range : range + "/" + step);
     }
 
-    private int value(String text) {
+    private int parseValue(String text) {
         int index = names.indexOf(text);
-        int value = index >= 0 ? min + index : number(text);
+        int value = index >= 0 ? min + index : parseNumber(text);
         if (value < min || value > max) {
             String orName = names.isEmpty() ? "" : " or one of " + String.join(", ", names);
             throw new IllegalArgumentException(
@@ -122,8 +122,8 @@ enum CronField {
         return value;
     }
 
-    private int step(String text) {
-        int step = number(text);
+    private int parseStep(String text) {
+        int step = parseNumber(text);
         int maxStep = this == DAY_OF_WEEK ? max : max - min + 1;
         if (step < 1 || step > maxStep) {
             throw new IllegalArgumentException("a step of the " + label + " must be a number from 1 to " + maxStep);
@@ -132,7 +132,7 @@ enum CronField {
     }
 
     /** Returns -1, which is in no field's range, if the text is not a number. */
-    private static int number(String text) {
+    private static int parseNumber(String text) {
         try {
             return Integer.parseInt(text.trim());
         } catch (NumberFormatException notANumber) {

@@ -1,13 +1,13 @@
 package dev.muster.sharding.delivery;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.delivery.LedgerEntry.Forgotten;
-import dev.muster.sharding.delivery.LedgerEntry.ForgottenTo;
-import dev.muster.sharding.delivery.LedgerEntry.Incoming;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.SendKey.Origin;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.SenderEvicted;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.OutboxMessageKey.Origin;
+import dev.muster.sharding.request.ReplyStatus;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -24,132 +24,136 @@ import org.jspecify.annotations.Nullable;
  * than all forgotten ones is doubted: its sender gets a token, and sends it again with that if it is still to be handled. The token counts until a message of
  * that sender is handled, so a copy with an old one is doubted, too.
  *
- * <p>Not thread safe: a {@link Ledger} owns it.
+ * <p>Not thread safe: a {@link DeliveryState} owns it.
  */
 @Pure
 public final class Inbox {
     /** So many senders are asked at a time. */
-    private static final int MOST_ASKED = 8;
+    private static final int MAX_CONCURRENT_QUERIES = 8;
 
     /** So many senders may have a token. Others get a new one. */
-    private static final int MOST_DOUBTED = 1000;
+    private static final int MAX_CHALLENGES = 1000;
 
-    private final int most;
+    private final int maxSenders;
     /** The entity is waiting to be erased, so all senders are asked. */
     private boolean isDraining;
     /** Senders of messages with a lower number are asked even if there is room, as their replies have expired. */
-    private long expiredBefore;
+    private long expiredBeforeMicros;
 
-    private final Map<Origin, Incoming> last = new LinkedHashMap<>();
-    private final Set<Origin> asked = new HashSet<>();
+    private final Map<Origin, HandledMessage> lastMessageBySender = new LinkedHashMap<>();
+    private final Set<Origin> queriedSenders = new HashSet<>();
     /** The senders that an erasure does not wait for. They are still remembered, in case the erasure is abandoned. */
-    private final Set<Origin> ignored = new HashSet<>();
+    private final Set<Origin> ignoredForErasure = new HashSet<>();
     /** Forgotten, which is not stored yet. */
-    private final List<Forgotten> forgotten = new ArrayList<>();
+    private final List<SenderEvicted> unstoredEvictions = new ArrayList<>();
 
     /** Of the answers. */
-    private long bytes;
+    private long replyBytes;
 
-    private long forgottenTo;
+    private long highestEvictedNumber;
     /** The tokens of those whose message is doubted. */
-    private final Map<Origin, Long> doubted = new LinkedHashMap<>();
+    private final Map<Origin, Long> challengeTokens = new LinkedHashMap<>();
 
     private long lastToken;
 
     /**
      * An empty one.
      *
-     * @param most when it remembers more senders, it asks them
+     * @param maxSenders when it remembers more senders, it asks them
      * @param token differs from that of each other instance of the entity
      */
-    Inbox(int most, long token) {
-        this.most = most;
+    Inbox(int maxSenders, long token) {
+        this.maxSenders = maxSenders;
         this.lastToken = token;
     }
 
     /** Takes what is stored. */
-    void add(LedgerEntry stored) {
-        if (stored instanceof Incoming incoming) {
-            Incoming before = last.remove(incoming.origin()); // it is the latest now
-            last.put(incoming.origin(), incoming);
-            bytes += bytesOf(incoming) - (before == null ? 0 : bytesOf(before));
-            doubted.remove(incoming.origin());
-            ignored.remove(incoming.origin());
-        } else if (stored instanceof Forgotten old) {
-            drop(old.origin());
-        } else if (stored instanceof ForgottenTo to) {
-            forgottenTo = Math.max(forgottenTo, to.number());
+    void apply(DeliveryEntry entry) {
+        if (entry instanceof HandledMessage handled) {
+            HandledMessage previous = lastMessageBySender.remove(handled.origin()); // it is the latest now
+            lastMessageBySender.put(handled.origin(), handled);
+            replyBytes += replySizeOf(handled) - (previous == null ? 0 : replySizeOf(previous));
+            challengeTokens.remove(handled.origin());
+            ignoredForErasure.remove(handled.origin());
+        } else if (entry instanceof SenderEvicted eviction) {
+            evictSender(eviction.origin());
+        } else if (entry instanceof EvictionWatermark watermark) {
+            highestEvictedNumber = Math.max(highestEvictedNumber, watermark.number());
         }
     }
 
-    private static int bytesOf(Incoming incoming) {
-        return incoming.answer().value().size();
+    private static int replySizeOf(HandledMessage handled) {
+        return handled.answer().value().size();
     }
 
-    private void drop(Origin origin) {
-        Incoming dropped = last.remove(origin);
-        if (dropped != null) {
-            ignored.remove(origin);
-            bytes -= bytesOf(dropped);
-            forgottenTo = Math.max(forgottenTo, dropped.number());
+    private void evictSender(Origin origin) {
+        HandledMessage evicted = lastMessageBySender.remove(origin);
+        if (evicted != null) {
+            ignoredForErasure.remove(origin);
+            replyBytes -= replySizeOf(evicted);
+            highestEvictedNumber = Math.max(highestEvictedNumber, evicted.number());
         }
     }
 
     /** What a message is answered that is not to be handled now; null if it is. */
     @Nullable
-    Answer answerTo(SendKey key) {
-        Incoming latest = last.get(key.origin());
+    EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
+        HandledMessage latest = lastMessageBySender.get(key.origin());
         if (latest != null) {
             if (key.number() > latest.number()) {
                 return null;
             }
-            return key.number() == latest.number() ? latest.answer() : Answer.of(Verdict.FORGOTTEN, Verdict.HANDLED);
+            return key.number() == latest.number()
+                    ? latest.answer()
+                    : EncodedReply.failure(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED);
         }
-        return key.number() <= forgottenTo ? doubt(key) : null;
+        return key.number() <= highestEvictedNumber ? challengeUnlessTokenMatches(key) : null;
     }
 
-    private @Nullable Answer doubt(SendKey key) {
-        Long token = doubted.get(key.origin());
+    private @Nullable EncodedReply challengeUnlessTokenMatches(OutboxMessageKey key) {
+        Long token = challengeTokens.get(key.origin());
         if (token != null && token == key.token()) {
             return null;
         }
         if (token == null) {
-            if (doubted.size() == MOST_DOUBTED) {
-                doubted.remove(doubted.keySet().iterator().next());
+            if (challengeTokens.size() == MAX_CHALLENGES) {
+                challengeTokens.remove(challengeTokens.keySet().iterator().next());
             }
             lastToken++;
             token = lastToken;
-            doubted.put(key.origin(), token);
+            challengeTokens.put(key.origin(), token);
         }
-        return Answer.of(Verdict.FORGOTTEN, Long.toString(token));
+        return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
     }
 
     /** Those whose senders are to be asked now whether they are settled. */
-    public List<Incoming> toAsk() {
-        List<Incoming> toAsk = new ArrayList<>();
-        int tooMany = last.size() - (isDraining ? 0 : bytes > Retention.MOST_BYTES ? 1 : most);
-        for (Incoming next : last.values()) {
-            if ((tooMany <= 0 && next.number() >= expiredBefore) || asked.size() >= MOST_ASKED) {
+    public List<HandledMessage> takeSendersToQuery() {
+        List<HandledMessage> toQuery = new ArrayList<>();
+        int excess =
+                lastMessageBySender.size() - (isDraining ? 0 : replyBytes > ReplyRetention.MAX_BYTES ? 1 : maxSenders);
+        for (HandledMessage message : lastMessageBySender.values()) {
+            if ((excess <= 0 && message.number() >= expiredBeforeMicros)
+                    || queriedSenders.size() >= MAX_CONCURRENT_QUERIES) {
                 break;
             }
-            tooMany--;
-            if (!ignored.contains(next.origin()) && asked.add(next.origin())) {
-                toAsk.add(next);
+            excess--;
+            if (!ignoredForErasure.contains(message.origin()) && queriedSenders.add(message.origin())) {
+                toQuery.add(message);
             }
         }
-        return toAsk;
+        return toQuery;
     }
 
     /** The entity is to be erased: asks all senders, as nobody would know afterwards what was handled. False while there are some. */
-    boolean empties() {
+    boolean startDrainingAndCheckEmpty() {
         isDraining = true;
-        return last.size() == ignored.size();
+        return lastMessageBySender.size() == ignoredForErasure.size();
     }
 
     /** Lets the erasure proceed without a sender that cannot be asked, because no member hosts its type. */
     public void ignoreForErasure(Origin origin) {
-        if (last.containsKey(origin)) {
-            ignored.add(origin);
+        if (lastMessageBySender.containsKey(origin)) {
+            ignoredForErasure.add(origin);
         }
     }
 
@@ -161,56 +165,56 @@ public final class Inbox {
     /** Goes back to remembering senders, as no erasure is waiting anymore. */
     public void stopDraining() {
         isDraining = false;
-        ignored.clear();
+        ignoredForErasure.clear();
     }
 
     /** Marks the replies to older messages as expired. They are dropped once their senders have confirmed them. */
-    void expireBefore(long micros) {
-        expiredBefore = micros;
+    void expireRepliesBefore(long micros) {
+        expiredBeforeMicros = micros;
     }
 
     /** A sender that was asked has answered, or has not. */
-    public void told(Incoming about, boolean isSettled) {
-        asked.remove(about.origin());
-        if (!about.equals(last.get(about.origin()))) {
+    public void onSettlementQueryResult(HandledMessage message, boolean isSettled) {
+        queriedSenders.remove(message.origin());
+        if (!message.equals(lastMessageBySender.get(message.origin()))) {
             return;
         }
         if (isSettled) {
-            drop(about.origin());
-            forgotten.add(new Forgotten(about.origin()));
+            evictSender(message.origin());
+            unstoredEvictions.add(new SenderEvicted(message.origin()));
         } else { // others are asked before it is asked again
-            last.remove(about.origin());
-            last.put(about.origin(), about);
+            lastMessageBySender.remove(message.origin());
+            lastMessageBySender.put(message.origin(), message);
         }
     }
 
     /** What is to be stored of what it has forgotten. */
-    List<Forgotten> forgotten() {
-        return List.copyOf(forgotten);
+    List<SenderEvicted> unstoredEvictions() {
+        return List.copyOf(unstoredEvictions);
     }
 
     /** Whether it has forgotten some sender, and that is not stored. */
-    public boolean hasForgotten() {
-        return !forgotten.isEmpty();
+    public boolean hasUnstoredEvictions() {
+        return !unstoredEvictions.isEmpty();
     }
 
     /** So many of them are stored. */
-    void stored(int count) {
-        forgotten.subList(0, count).clear();
+    void onEvictionsStored(int count) {
+        unstoredEvictions.subList(0, count).clear();
     }
 
     /** How many senders it remembers. */
-    int size() {
-        return last.size();
+    int senderCount() {
+        return lastMessageBySender.size();
     }
 
     /** All that is to be stored with the state. */
-    List<LedgerEntry> all() {
-        List<LedgerEntry> all = new ArrayList<>();
-        if (forgottenTo > 0) {
-            all.add(new ForgottenTo(forgottenTo));
+    List<DeliveryEntry> allEntries() {
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (highestEvictedNumber > 0) {
+            entries.add(new EvictionWatermark(highestEvictedNumber));
         }
-        all.addAll(last.values());
-        return all;
+        entries.addAll(lastMessageBySender.values());
+        return entries;
     }
 }

@@ -41,24 +41,24 @@ public final class Recurrence {
      *
      * @throws IllegalArgumentException if it is malformed, or matches no time after {@code from}
      */
-    public static Recurrence of(String cron, ZoneId zone, Instant from) {
+    public static Recurrence fromCron(String cron, ZoneId zone, Instant from) {
         Recurrence recurrence = new Recurrence(zone, parseCron(cron));
-        if (recurrence.next(from) == null) {
+        if (recurrence.findNextAfter(from) == null) {
             // Earlier releases accepted an impossible date if a stepped day of week could match instead.
             recurrence = recurrence.withLegacyDayRule();
-            if (recurrence.next(from) == null) {
-                throw recurrence.neverMatches(cron);
+            if (recurrence.findNextAfter(from) == null) {
+                throw recurrence.neverMatchesException(cron);
             }
         }
         return recurrence;
     }
 
     /**
-     * Parses the {@linkplain #text stored form} of this release or an earlier one.
+     * Parses the {@linkplain #toStoredText stored form} of this release or an earlier one.
      *
      * @throws IllegalArgumentException if the text does not have that form
      */
-    public static Recurrence parse(String text) {
+    public static Recurrence fromStoredText(String text) {
         int space = text.indexOf(' ');
         ZoneId zone;
         try {
@@ -93,67 +93,68 @@ public final class Recurrence {
      *
      * @throws IllegalArgumentException if there is none
      */
-    public Instant after(Instant time) {
-        Instant next = next(time);
+    public Instant nextAfter(Instant time) {
+        Instant next = findNextAfter(time);
         if (next == null) {
-            throw neverMatches(cronText());
+            throw neverMatchesException(cronText());
         }
         return next;
     }
 
-    private @Nullable Instant next(Instant after) {
+    private @Nullable Instant findNextAfter(Instant after) {
         int lastYear = after.atZone(zone).getYear() + SEARCHED_YEARS;
-        Instant first = null;
+        Instant earliest = null;
         for (CronExpression cron : alternatives) {
-            Instant next =
-                    cron.isAtFixedTime() ? nextFixed(cron, after, lastYear) : nextWildcard(cron, after, lastYear);
-            if (next != null && (first == null || next.isBefore(first))) {
-                first = next;
+            Instant next = cron.isAtFixedTime()
+                    ? nextFixedTimeMatch(cron, after, lastYear)
+                    : nextWildcardMatch(cron, after, lastYear);
+            if (next != null && (earliest == null || next.isBefore(earliest))) {
+                earliest = next;
             }
         }
-        return first;
+        return earliest;
     }
 
     /** Maps each matching local time to exactly one instant. */
-    private @Nullable Instant nextFixed(CronExpression cron, Instant after, int lastYear) {
-        LocalDateTime local = cron.next(LocalDateTime.ofInstant(after, zone), lastYear);
+    private @Nullable Instant nextFixedTimeMatch(CronExpression cron, Instant after, int lastYear) {
+        LocalDateTime local = cron.nextMatchAfter(LocalDateTime.ofInstant(after, zone), lastYear);
         while (local != null) {
-            ZoneOffsetTransition change = zone.getRules().getTransition(local);
-            Instant time = change != null && change.isGap()
-                    ? change.getInstant()
+            ZoneOffsetTransition transition = zone.getRules().getTransition(local);
+            Instant time = transition != null && transition.isGap()
+                    ? transition.getInstant()
                     : local.atZone(zone).withEarlierOffsetAtOverlap().toInstant();
             if (time.isAfter(after)) {
                 return time;
             }
-            local = cron.next(local, lastYear);
+            local = cron.nextMatchAfter(local, lastYear);
         }
         return null;
     }
 
     /** Searches each period with a constant offset in turn. */
-    private @Nullable Instant nextWildcard(CronExpression cron, Instant after, int lastYear) {
+    private @Nullable Instant nextWildcardMatch(CronExpression cron, Instant after, int lastYear) {
         ZoneOffset offset = zone.getRules().getOffset(after);
-        ZoneOffsetTransition change = zone.getRules().nextTransition(after);
-        LocalDateTime local = cron.next(LocalDateTime.ofInstant(after, offset), lastYear);
-        while (local != null && change != null && !local.isBefore(change.getDateTimeBefore())) {
-            offset = change.getOffsetAfter();
-            local = cron.next(change.getDateTimeAfter().minusNanos(1), lastYear);
-            change = zone.getRules().nextTransition(change.getInstant());
+        ZoneOffsetTransition transition = zone.getRules().nextTransition(after);
+        LocalDateTime local = cron.nextMatchAfter(LocalDateTime.ofInstant(after, offset), lastYear);
+        while (local != null && transition != null && !local.isBefore(transition.getDateTimeBefore())) {
+            offset = transition.getOffsetAfter();
+            local = cron.nextMatchAfter(transition.getDateTimeAfter().minusNanos(1), lastYear);
+            transition = zone.getRules().nextTransition(transition.getInstant());
         }
         return local == null ? null : local.toInstant(offset);
     }
 
     /** Returns the stored form, which is one line. */
-    public String text() {
-        boolean needsMark = !alternatives.equals(withLegacyDayRule().alternatives);
-        return zone.getId() + (needsMark ? "  " : " ") + cronText();
+    public String toStoredText() {
+        boolean needsMarker = !alternatives.equals(withLegacyDayRule().alternatives);
+        return zone.getId() + (needsMarker ? "  " : " ") + cronText();
     }
 
     private String cronText() {
-        return alternatives.stream().map(CronExpression::text).collect(Collectors.joining(" || "));
+        return alternatives.stream().map(CronExpression::toText).collect(Collectors.joining(" || "));
     }
 
-    private IllegalArgumentException neverMatches(String cron) {
+    private IllegalArgumentException neverMatchesException(String cron) {
         return new IllegalArgumentException("the cron expression " + quote(cron) + " never matches a time in ["
                 + zone.getId() + "]; check that its day exists in its month");
     }

@@ -1,8 +1,8 @@
 package dev.muster.sharding.delivery;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.delivery.LedgerEntry.Unneeded;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryEntry.ReminderRemoved;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -22,60 +22,60 @@ import org.jspecify.annotations.Nullable;
 @Pure
 public final class Reminders {
     /** The maximum number of reminders per entity. */
-    public static final int MOST = 1000;
+    public static final int MAX_REMINDERS = 1000;
     /** The delay before a failed reminder is tried again. */
-    public static final Duration FAILED_PAUSE = Duration.ofSeconds(30);
+    public static final Duration RETRY_DELAY = Duration.ofSeconds(30);
 
-    private final Map<String, Attempt> byName = new HashMap<>();
-    private final TreeSet<Attempt> byTime = new TreeSet<>(Comparator.comparingLong(Attempt::atMillis)
+    private final Map<String, ScheduledAttempt> byName = new HashMap<>();
+    private final TreeSet<ScheduledAttempt> byTime = new TreeSet<>(Comparator.comparingLong(ScheduledAttempt::atMillis)
             .thenComparing(attempt -> attempt.reminder().name()));
 
-    private record Attempt(Reminder reminder, long atMillis) {}
+    private record ScheduledAttempt(Reminder reminder, long atMillis) {}
 
     /** Applies a stored entry. */
-    void add(LedgerEntry stored) {
-        if (stored instanceof Reminder reminder) {
+    void apply(DeliveryEntry entry) {
+        if (entry instanceof Reminder reminder) {
             schedule(reminder, reminder.dueMillis());
-        } else if (stored instanceof Unneeded unneeded) {
-            remove(unneeded.name());
+        } else if (entry instanceof ReminderRemoved removal) {
+            remove(removal.name());
         }
     }
 
     /** Moves the next attempt, but never before the due time. Ignores a reminder that was replaced or canceled. */
-    public void retryAt(Reminder reminder, long atMillis) {
-        if (has(reminder)) {
+    public void postponeUntil(Reminder reminder, long atMillis) {
+        if (contains(reminder)) {
             schedule(reminder, Math.max(atMillis, reminder.dueMillis()));
         }
     }
 
     private void schedule(Reminder reminder, long atMillis) {
         remove(reminder.name());
-        Attempt attempt = new Attempt(reminder, atMillis);
+        ScheduledAttempt attempt = new ScheduledAttempt(reminder, atMillis);
         byName.put(reminder.name(), attempt);
         byTime.add(attempt);
     }
 
     private void remove(String name) {
-        Attempt before = byName.remove(name);
-        if (before != null) {
-            byTime.remove(before);
+        ScheduledAttempt previous = byName.remove(name);
+        if (previous != null) {
+            byTime.remove(previous);
         }
     }
 
     /** Returns the reminder that has been ready to fire for longest, or null if none is ready. */
     public @Nullable Reminder firstDue(long nowMillis) {
-        return nextMillis() > nowMillis ? null : byTime.first().reminder();
+        return nextAttemptMillis() > nowMillis ? null : byTime.first().reminder();
     }
 
     /** Returns the time of the next attempt, or {@link Long#MAX_VALUE} if there is none. */
-    public long nextMillis() {
+    public long nextAttemptMillis() {
         return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().atMillis();
     }
 
     /** Returns the time of the next attempt of each postponed reminder. */
-    Map<Reminder, Long> postponed() {
+    Map<Reminder, Long> postponedAttemptTimes() {
         Map<Reminder, Long> postponed = new LinkedHashMap<>();
-        for (Attempt attempt : byTime) {
+        for (ScheduledAttempt attempt : byTime) {
             if (attempt.atMillis() != attempt.reminder().dueMillis()) {
                 postponed.put(attempt.reminder(), attempt.atMillis());
             }
@@ -84,19 +84,19 @@ public final class Reminders {
     }
 
     /** Returns whether the reminder exists and has not been replaced. */
-    public boolean has(Reminder reminder) {
-        Attempt attempt = byName.get(reminder.name());
+    public boolean contains(Reminder reminder) {
+        ScheduledAttempt attempt = byName.get(reminder.name());
         return attempt != null && attempt.reminder().equals(reminder);
     }
 
     /** Returns whether a reminder with this name exists. */
-    public boolean has(String name) {
+    public boolean contains(String name) {
         return byName.containsKey(name);
     }
 
     /** Returns all reminders, the next one first. */
     public Collection<Reminder> all() {
-        return byTime.stream().map(Attempt::reminder).toList();
+        return byTime.stream().map(ScheduledAttempt::reminder).toList();
     }
 
     public int size() {
@@ -104,20 +104,20 @@ public final class Reminders {
     }
 
     /** Returns how many reminders there would be after a write with these entries. */
-    public int sizeAfter(List<LedgerEntry> entries) {
+    public int sizeAfter(List<DeliveryEntry> entries) {
         Set<String> added = new HashSet<>();
         Set<String> removed = new HashSet<>();
-        for (LedgerEntry entry : entries) {
+        for (DeliveryEntry entry : entries) {
             if (entry instanceof Reminder reminder) {
                 removed.remove(reminder.name());
                 added.add(reminder.name());
-            } else if (entry instanceof Unneeded unneeded) {
-                added.remove(unneeded.name());
-                removed.add(unneeded.name());
+            } else if (entry instanceof ReminderRemoved removal) {
+                added.remove(removal.name());
+                removed.add(removal.name());
             }
         }
-        added.removeIf(this::has);
-        removed.removeIf(name -> !has(name));
+        added.removeIf(this::contains);
+        removed.removeIf(name -> !contains(name));
         return size() + added.size() - removed.size();
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.sharding.delivery;
 
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import java.util.List;
 import java.util.Map;
 
@@ -9,15 +9,15 @@ import java.util.Map;
  * to the next on the same node, so that a restart or a passivation neither repeats finished deliveries nor resets a
  * back-off. Losing it costs only a retry.
  *
- * @param answered the numbers of messages whose replies have arrived
+ * @param repliedNumbers the numbers of messages whose replies have arrived
  * @param postponedReminders the time of each postponed reminder's next attempt, in epoch milliseconds
  */
 public record RetryState(
-        List<Long> answered, List<FailedMessage> failedMessages, Map<Reminder, Long> postponedReminders) {
+        List<Long> repliedNumbers, List<FailedMessage> failedMessages, Map<Reminder, Long> postponedReminders) {
     /** The back-off of the first message to one receiver. */
-    public record FailedMessage(long number, int failures, long notBeforeNanos) {}
+    public record FailedMessage(long number, int failures, long retryAtNanos) {}
 
     public boolean isEmpty() {
-        return answered.isEmpty() && failedMessages.isEmpty() && postponedReminders.isEmpty();
+        return repliedNumbers.isEmpty() && failedMessages.isEmpty() && postponedReminders.isEmpty();
     }
 }

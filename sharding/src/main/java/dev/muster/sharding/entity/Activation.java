@@ -1,20 +1,20 @@
 package dev.muster.sharding.entity;
 
-import static dev.muster.sharding.observation.Step.Result.SUCCESS;
+import static dev.muster.sharding.observation.EntityStep.Result.SUCCESS;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.MustWait;
-import dev.muster.sharding.delivery.Agenda;
-import dev.muster.sharding.delivery.AgendaActor;
+import dev.muster.sharding.behavior.WriteBlockedException;
+import dev.muster.sharding.delivery.WakeupSchedule;
+import dev.muster.sharding.delivery.WakeupScheduleActor;
 import dev.muster.sharding.observation.TraceContext;
-import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.SettledKey;
-import dev.muster.sharding.storage.Storage;
-import dev.muster.sharding.storage.Storage.Report;
-import dev.muster.sharding.storage.Storage.Result;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.SettlementQueryKey;
+import dev.muster.sharding.storage.EntityStorage;
+import dev.muster.sharding.storage.EntityStorage.Report;
+import dev.muster.sharding.storage.EntityStorage.Result;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 
 /**
  * The mailbox and lifecycle of one entity on the node that owns it. An activation is not an actor, which keeps it small:
- * it is a {@link Worker} that runs on the entity executor while it has messages, on one thread at a time.
+ * it is a {@link MailboxRunner} that runs on the entity executor while it has messages, on one thread at a time.
  *
  * <p>An activation outlives the {@link EntityInstance} that holds the user's object. When a handler fails, the instance
  * is discarded and a new one recovers from storage, while the queued messages stay here. When the entity is absent and
@@ -57,63 +57,65 @@ import org.slf4j.Logger;
  *
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the activation.
  */
-public final class Activation extends Worker implements Resident, Storage.Client {
+public final class Activation extends MailboxRunner implements Evictable, EntityStorage.Client {
     private static final Logger LOG = OneLineLogger.of(Activation.class);
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
 
     private final ShardHost shard;
     private final LocalEntities entities;
     private final String id;
-    private State state = State.ABSENT;
+    private State state = State.INACTIVE;
 
     private @Nullable EntityInstance instance;
 
-    private Storage storage = Storage.NONE;
+    private EntityStorage storage = EntityStorage.NONE;
 
-    private @Nullable EvictionEntry<Activation> entry;
+    private @Nullable EvictionEntry<Activation> evictionEntry;
 
-    private @Nullable Stash waiting;
+    private @Nullable Stash stash;
     /** The asks and tells behind a request that has to wait; null if none does. */
     private @Nullable Backlog backlog;
     /** Null until the handler of a stored message has failed. */
     private @Nullable FailedMessages failedMessages;
     /** The command to leave memory that came while it was busy; carried out as soon as nothing waits. */
-    private @Nullable LifecycleCommand parting;
+    private @Nullable LifecycleCommand pendingPassivation;
 
-    /** Written by many threads without synchronization: {@link Passivation} can bear a value that is a little wrong. */
+    /** Written by many threads without synchronization: {@link PassivationPolicy} can bear a value that is a little wrong. */
     private long lastUsedNanos;
 
     private int uses;
     /** {@link #uses} when the mailbox was emptied last, less the requests in the stash: the difference is about how many requests wait now. */
-    private int usesWhenTaken;
+    private int usesAtLastDrain;
 
     /** It has failed, and handled nothing since. */
-    private boolean hasFailed;
+    private boolean isOnFailureStreak;
 
     /** The entity is being read for a wake-up or an internal query, and is activated only if it turns out to have work. */
     private boolean isProbing;
 
     private enum State {
-        ABSENT,
+        INACTIVE,
         /** The entity is being added to the list of remembered entities. */
-        ENTERING,
-        READING,
-        PRESENT,
+        REGISTERING,
+        RECOVERING,
+        ACTIVE,
         WRITING,
         /** The entity's stored data is being erased. */
-        FORGETTING,
+        ERASING,
         /** The entity is waiting for its restart back-off to end. */
-        DOWN
+        BACKING_OFF
     }
 
     /** It is time for something that it wants to be reminded of, or owes others. */
-    private enum Wake {
+    private enum Wakeup {
         INSTANCE
     }
 
     /** It is on the agenda of its shard, so the write may begin; or it could not be put there. */
-    private record Listed(
-            Storage from, Runnable write, @Nullable Throwable failure) {}
+    private record WakeupRegistered(
+            EntityStorage originStorage,
+            Runnable write,
+            @Nullable Throwable failure) {}
 
     Activation(ShardHost shard, String id) {
         super(shard.entities().executor());
@@ -130,89 +132,90 @@ public final class Activation extends Worker implements Resident, Storage.Client
 
     @Override
     public String entityType() {
-        return entities.hosting().typeName();
+        return entities.typeContext().typeName();
     }
 
     @Override
     public String node() {
-        return entities.node();
+        return entities.nodeAddress();
     }
 
     @Override
     public String label() {
-        return entities.hosting().typeName() + " [" + id + "]";
+        return entities.typeContext().typeName() + " [" + id + "]";
     }
 
     @Override
     public @Nullable Class<?> currentRequest() {
-        EntityInstance present = instance;
-        return present == null ? null : present.behavior().turn().currentRequest();
+        EntityInstance current = instance;
+        return current == null ? null : current.behavior().sideEffects().currentRequest();
     }
 
     /** What it does now, as a clause. For any thread, which may be told what it did a moment ago. */
-    String progress() {
+    String describeProgress() {
         return switch (state) {
-            case ABSENT, ENTERING, READING -> "the entity is coming into memory";
-            case PRESENT -> "the entity handles what came before, or its handler blocks";
-            case WRITING -> "the entity waits for its write";
-            case FORGETTING -> "the entity is being erased";
-            case DOWN -> "the entity is down after failures";
+            case INACTIVE, REGISTERING, RECOVERING -> "the entity is being activated";
+            case ACTIVE -> "the entity is handling earlier requests, or its handler is blocked";
+            case WRITING -> "the entity is waiting for a write to commit";
+            case ERASING -> "the entity is being erased";
+            case BACKING_OFF -> "the entity is in restart backoff after repeated failures";
         };
     }
 
     /** Takes a request, from any thread; false when this activation is not in use any more. */
-    public boolean deliver(Delivery delivery) {
+    public boolean deliver(RequestDelivery delivery) {
         lastUsedNanos = entities.coarseNanos();
         uses++;
-        if (uses - usesWhenTaken > entities.mostWaiting() && !isResting()) {
-            refuse(delivery);
+        if (uses - usesAtLastDrain > entities.maxQueuedRequests() && !isIdle()) {
+            rejectOverloaded(delivery);
             return true;
         }
         return tell(delivery);
     }
 
     /** An answer may run user code, so another thread gives it: the caller is inside the shard's gate, and a hand-off waits until it has left. */
-    private void refuse(Delivery delivery) {
-        Runnable refusal = () -> entities.refusals().overloaded(delivery, entities.mostWaiting());
-        if (delivery.replyTo().isTold()) {
-            refusal.run();
+    private void rejectOverloaded(RequestDelivery delivery) {
+        Runnable rejection = () -> entities.rejector().rejectOverloaded(delivery, entities.maxQueuedRequests());
+        if (delivery.replyTo().isOneWay()) {
+            rejection.run();
         } else {
-            entities.executor().execute(refusal);
+            entities.executor().execute(rejection);
         }
     }
 
     /** Has it come into memory, if it is not there, and do what is due. From any thread; false when this activation is not in use any more. */
-    public boolean wake() {
-        return tell(Wake.INSTANCE);
+    public boolean requestWakeup() {
+        return tell(Wakeup.INSTANCE);
     }
 
     /** Has it put on the agenda of its shard, and begins a write then. */
-    void enter(long wakeMillis, Runnable write) {
-        Storage from = storage;
+    void registerWakeupThenWrite(long wakeupMillis, Runnable write) {
+        EntityStorage originStorage = storage;
         shard.ownerActor()
                 .tell(
-                        new AgendaActor.Enter(id, wakeMillis, failure -> tell(new Listed(from, write, failure))),
+                        new WakeupScheduleActor.Register(
+                                id, wakeupMillis, failure -> tell(new WakeupRegistered(originStorage, write, failure))),
                         ActorRef.noSender());
     }
 
     /** Makes sure that the agenda wakes the entity no later than this, without waiting for the entry to be stored. */
-    void ensureWakeup(long wakeMillis) {
-        shard.ownerActor().tell(new AgendaActor.Enter(id, wakeMillis, failure -> {}), ActorRef.noSender());
+    void ensureWakeup(long wakeupMillis) {
+        shard.ownerActor().tell(new WakeupScheduleActor.Register(id, wakeupMillis, failure -> {}), ActorRef.noSender());
     }
 
     /** Says when it is to come next by itself. */
-    void next(long wakeMillis) {
-        shard.ownerActor().tell(new AgendaActor.Next(id, wakeMillis), ActorRef.noSender());
+    void rescheduleWakeup(long wakeupMillis) {
+        shard.ownerActor().tell(new WakeupScheduleActor.Reschedule(id, wakeupMillis), ActorRef.noSender());
     }
 
     /** It could not do what may be due. If the agenda had it come for that, it does so again after a while. */
-    private void comesAgain() {
-        shard.ownerActor().tell(new AgendaActor.Failed(id), ActorRef.noSender());
+    private void retryWakeupLater() {
+        shard.ownerActor().tell(new WakeupScheduleActor.ActivationFailed(id), ActorRef.noSender());
     }
 
     /** Tells it something after a while. */
-    Cancellable later(Duration delay, Object message) {
-        return entities.later(delay, () -> tell(message));
+    Cancellable tellAfter(Duration delay, Object message) {
+        return entities.scheduleOnce(delay, () -> tell(message));
     }
 
     DeliveryProgress deliveryProgress() {
@@ -222,12 +225,12 @@ public final class Activation extends Worker implements Resident, Storage.Client
     /** While a timer runs, the entity is in use: its request would be lost with it. */
     @Override
     public long lastUsedNanos() {
-        EntityInstance present = instance;
-        return present != null && present.hasTimers() ? entities.coarseNanos() : lastUsedNanos;
+        EntityInstance current = instance;
+        return current != null && current.hasTimers() ? entities.coarseNanos() : lastUsedNanos;
     }
 
     /** A timer is over. */
-    void wasInUse() {
+    void markUsed() {
         lastUsedNanos = entities.coarseNanos();
     }
 
@@ -237,32 +240,32 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     @Override
-    public boolean isSettled() {
-        EntityInstance present = instance;
-        return (state == State.PRESENT || state == State.WRITING)
-                && present != null
-                && !present.isBusy()
+    public boolean isEvictable() {
+        EntityInstance current = instance;
+        return (state == State.ACTIVE || state == State.WRITING)
+                && current != null
+                && !current.hasWorkInFlight()
                 && backlog == null;
     }
 
     @Override
-    void takes() {
-        usesWhenTaken = uses - (waiting == null ? 0 : waiting.requests());
+    void beforeDrain() {
+        usesAtLastDrain = uses - (stash == null ? 0 : stash.requestCount());
     }
 
     /** Returns the number of requests in the stash and the backlog. */
     private int waitingRequests() {
-        return (waiting == null ? 0 : waiting.requests()) + (backlog == null ? 0 : backlog.size());
+        return (stash == null ? 0 : stash.requestCount()) + (backlog == null ? 0 : backlog.size());
     }
 
     @Override
-    boolean isDispensable() {
-        return state == State.ABSENT;
+    boolean canCloseWhenEmpty() {
+        return state == State.INACTIVE;
     }
 
     @Override
-    void closed() {
-        shard.left(this);
+    void onMailboxClosed() {
+        shard.onActivationClosed(this);
     }
 
     /** What the user's code throws does not come here: the behavior sees to it. */
@@ -271,116 +274,116 @@ public final class Activation extends Worker implements Resident, Storage.Client
         try {
             dispatch(message);
             if (backlog != null) {
-                goOn();
+                drainBacklogAndStash();
             }
-        } catch (Throwable broken) { // else nobody would ever run it again
-            LOG.error("[{}] could not take a message", label(), broken);
-            end(broken);
+        } catch (Throwable thrown) { // else nobody would ever run it again
+            LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
+            abort(thrown);
         }
     }
 
     private void dispatch(Object message) {
         ThreadProgress.beginInput(this);
-        if (shard.isOver()) {
-            end(new IllegalStateException("its shard has stopped"));
-            if (message instanceof Delivery delivery) {
-                entities.refusals().undelivered(delivery);
+        if (shard.isStopped()) {
+            abort(new IllegalStateException("its shard has stopped"));
+            if (message instanceof RequestDelivery delivery) {
+                entities.rejector().rejectStopped(delivery);
             }
         } else if (message instanceof Report report) {
-            heed(report);
-        } else if (message instanceof Listed listed) {
-            go(listed);
+            onStorageResult(report);
+        } else if (message instanceof WakeupRegistered registration) {
+            onWakeupRegistered(registration);
         } else {
             switch (state) {
-                case ABSENT -> begin(message);
-                case PRESENT -> handleInOrder(message);
-                case ENTERING, READING, WRITING, FORGETTING -> await(message);
-                case DOWN -> stayDown(message);
+                case INACTIVE -> receiveWhileInactive(message);
+                case ACTIVE -> handleInOrder(message);
+                case REGISTERING, RECOVERING, WRITING, ERASING -> stashMessage(message);
+                case BACKING_OFF -> receiveWhileBackingOff(message);
             }
         }
     }
 
     /**
-     * The outcome of a read or a write; that of an earlier instance is ignored. Reports from {@link Storage#NONE} say whether the entity has been put on
+     * The outcome of a read or a write; that of an earlier instance is ignored. Reports from {@link EntityStorage#NONE} say whether the entity has been put on
      * the list of remembered entities, or taken off it.
      */
     @SuppressWarnings("ReferenceEquality") // the instance's own storage, not one like it
-    private void heed(Report report) {
-        boolean isOnItsWay = state == State.ENTERING || state == State.FORGETTING;
-        if (report.from() != storage || (storage == Storage.NONE && !isOnItsWay)) {
+    private void onStorageResult(Report report) {
+        boolean isAwaitingRememberedList = state == State.REGISTERING || state == State.ERASING;
+        if (report.from() != storage || (storage == EntityStorage.NONE && !isAwaitingRememberedList)) {
             return;
         }
-        if (state == State.ENTERING || state == State.READING) {
-            comeNearer(report);
+        if (state == State.REGISTERING || state == State.RECOVERING) {
+            onStartupStepCompleted(report);
         } else if (report.result() == Result.FAILED) {
-            lost(report.reason());
-        } else if (state == State.FORGETTING) {
-            erased();
+            onStorageFailed(report.causeOrDefault());
+        } else if (state == State.ERASING) {
+            onErased();
         } else if (state == State.WRITING) {
-            state = State.PRESENT;
+            state = State.ACTIVE;
             try {
-                written(report);
+                onWriteCompleted(report);
             } catch (EntityFailure failure) {
-                startAgain(failure);
+                restartAfterFailure(failure);
             }
         }
-        goOn();
+        drainBacklogAndStash();
     }
 
     /** Begins the write that has waited for the agenda. If the agenda could not be written, nothing is. */
     @SuppressWarnings("ReferenceEquality") // the instance's own storage, not one like it
-    private void go(Listed listed) {
-        if (listed.from() != storage || state != State.WRITING) {
+    private void onWakeupRegistered(WakeupRegistered registration) {
+        if (registration.originStorage() != storage || state != State.WRITING) {
             return;
         }
-        if (listed.failure() == null) {
-            listed.write().run();
+        if (registration.failure() == null) {
+            registration.write().run();
         } else {
-            heed(new Report(storage, Result.REFUSED, listed.failure()));
+            onStorageResult(new Report(storage, Result.REJECTED, registration.failure()));
         }
     }
 
-    private void written(Report report) {
-        if (report.result() == Result.REFUSED) {
-            present().writeFailed(storage.name() + " refused the write", report.reason());
-            throw new EntityFailure(this, report.reason());
+    private void onWriteCompleted(Report report) {
+        if (report.result() == Result.REJECTED) {
+            requireInstance().onWriteFailed(storage.displayName() + " rejected the write", report.causeOrDefault());
+            throw new EntityFailure(this, report.causeOrDefault());
         }
-        present().written();
-        storage.settled(present());
-        worked();
+        requireInstance().onWriteCommitted();
+        storage.afterCommit(requireInstance());
+        resetFailureStreak();
     }
 
     /** A failure that comes after this is not in a row with those before. */
-    private void worked() {
-        if (hasFailed) {
-            hasFailed = false;
-            entities.backoffs().forget(id);
+    private void resetFailureStreak() {
+        if (isOnFailureStreak) {
+            isOnFailureStreak = false;
+            entities.restartTracker().reset(id);
         }
     }
 
-    private void goOn() {
+    private void drainBacklogAndStash() {
         drainBacklog();
-        for (Object next = nextWaiting(); next != null; next = nextWaiting()) {
+        for (Object next = pollStash(); next != null; next = pollStash()) {
             dispatch(next);
             drainBacklog();
         }
-        if (parting != null && state == State.PRESENT) {
-            handle(parting);
+        if (pendingPassivation != null && state == State.ACTIVE) {
+            handle(pendingPassivation);
         }
     }
 
-    private @Nullable Object nextWaiting() {
-        boolean isReady = state == State.PRESENT || state == State.DOWN;
-        Object next = waiting == null || !isReady ? null : waiting.next();
+    private @Nullable Object pollStash() {
+        boolean isReady = state == State.ACTIVE || state == State.BACKING_OFF;
+        Object next = stash == null || !isReady ? null : stash.poll();
         if (next == null && isReady) {
-            waiting = null;
+            stash = null;
         }
         return next;
     }
 
     private void drainBacklog() {
-        while (backlog != null && state == State.PRESENT) {
-            Delivery next = backlog.poll(System.nanoTime());
+        while (backlog != null && state == State.ACTIVE) {
+            RequestDelivery next = backlog.poll(System.nanoTime());
             if (next == null) {
                 backlog = backlog.isFinished() ? null : backlog;
                 return;
@@ -394,15 +397,17 @@ public final class Activation extends Worker implements Resident, Storage.Client
     private void handleInOrder(Object message) {
         if (backlog == null) {
             handle(message);
-        } else if (message instanceof Delivery delivery && delivery.isFromCaller()) {
+        } else if (message instanceof RequestDelivery delivery && delivery.isFromCaller()) {
             if (!backlog.add(delivery, System.nanoTime())) {
-                entities.refusals().overloaded(delivery, backlog.size());
+                entities.rejector().rejectOverloaded(delivery, backlog.size());
             }
         } else if (message == backlog) {
             backlog.tick(System.nanoTime());
-            later(Backlog.TICK, backlog);
-            if (present().mayAct()) {
-                present().relaying().send(); // Repeats the queries that an erasure is waiting for.
+            tellAfter(Backlog.TICK_INTERVAL, backlog);
+            if (requireInstance().hasLease()) {
+                requireInstance()
+                        .getOrCreateRelay()
+                        .sendPending(); // Repeats the queries that an erasure is waiting for.
             }
         } else {
             handle(message);
@@ -410,55 +415,56 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** Keeps a request that has to wait at the head of the backlog. */
-    void holdBack(Delivery delivery, MustWait wait) {
+    void blockInBacklog(RequestDelivery delivery, WriteBlockedException blocked) {
         if (backlog == null) {
             long nowNanos = System.nanoTime();
             backlog = new Backlog(
-                    entities.hosting().settings().askTimeout(),
-                    entities.mostWaiting(),
-                    entities.refusals()::expired,
+                    entities.typeContext().settings().askTimeout(),
+                    entities.maxQueuedRequests(),
+                    entities.rejector()::rejectExpired,
                     nowNanos);
             backlog.add(delivery, nowNanos);
-            later(Backlog.TICK, backlog); // The backlog is its own tick message, so stale ticks are ignored.
+            tellAfter(
+                    Backlog.TICK_INTERVAL, backlog); // The backlog is its own tick message, so stale ticks are ignored.
         }
-        backlog.block(String.valueOf(wait.getMessage()), wait.isErasure(), wait::isOver);
+        backlog.block(String.valueOf(blocked.getMessage()), blocked.isErasure(), blocked::canRetry);
     }
 
     private void handle(Object message) {
         try {
-            if (message == Wake.INSTANCE && present().mayAct()) {
-                entities.inputs().wake(present());
-            } else if (message == Wake.INSTANCE) {
-                comesAgain(); // when its node has a lease
-            } else if (message == LifecycleCommand.LEAVE || message == LifecycleCommand.MAKE_ROOM) {
-                part((LifecycleCommand) message);
+            if (message == Wakeup.INSTANCE && requireInstance().hasLease()) {
+                entities.inputDispatcher().onWakeup(requireInstance());
+            } else if (message == Wakeup.INSTANCE) {
+                retryWakeupLater(); // when its node has a lease
+            } else if (message == LifecycleCommand.PASSIVATE || message == LifecycleCommand.EVICT) {
+                passivate((LifecycleCommand) message);
             } else {
-                entities.inputs().dispatch(present(), message);
-                if (state == State.PRESENT) {
-                    worked();
+                entities.inputDispatcher().dispatch(requireInstance(), message);
+                if (state == State.ACTIVE) {
+                    resetFailureStreak();
                 }
             }
         } catch (EntityFailure failure) {
-            startAgain(failure);
+            restartAfterFailure(failure);
         }
     }
 
     /** The instance has begun a write. */
-    void writes() {
+    void onWriteStarted() {
         state = State.WRITING;
     }
 
     /** The instance has begun to erase what is stored. */
-    void forgets() {
-        state = State.FORGETTING;
+    void onErasureStarted() {
+        state = State.ERASING;
     }
 
     boolean isWriting() {
-        return state == State.WRITING || state == State.FORGETTING;
+        return state == State.WRITING || state == State.ERASING;
     }
 
-    boolean isPresent() {
-        return state == State.PRESENT;
+    boolean isActive() {
+        return state == State.ACTIVE;
     }
 
     /** Returns whether an instance is still the entity's current one. Thread safe; the result may be stale. */
@@ -472,7 +478,7 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** Records that the handler of a stored message has failed. The record survives the restart. */
-    void recordFailedMessage(SendKey key) {
+    void recordFailedMessage(OutboxMessageKey key) {
         if (failedMessages == null) {
             failedMessages = new FailedMessages();
         }
@@ -480,116 +486,120 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** Returns false if a stored message has failed before and must not be tried again yet. */
-    boolean admitAttempt(SendKey key) {
+    boolean admitMessageAttempt(OutboxMessageKey key) {
         return failedMessages == null || failedMessages.admit(key, System.nanoTime());
     }
 
-    private void await(Object message) {
-        if (message == LifecycleCommand.LEAVE || message == LifecycleCommand.MAKE_ROOM) {
-            parting = parting == LifecycleCommand.LEAVE ? LifecycleCommand.LEAVE : (LifecycleCommand) message;
-            if (parting == LifecycleCommand.LEAVE) {
-                storage.hurry();
+    private void stashMessage(Object message) {
+        if (message == LifecycleCommand.PASSIVATE || message == LifecycleCommand.EVICT) {
+            pendingPassivation = pendingPassivation == LifecycleCommand.PASSIVATE
+                    ? LifecycleCommand.PASSIVATE
+                    : (LifecycleCommand) message;
+            if (pendingPassivation == LifecycleCommand.PASSIVATE) {
+                storage.abortLongRecovery();
             }
             return;
         }
-        if (waiting == null) {
-            waiting = new Stash();
+        if (stash == null) {
+            stash = new Stash();
         }
-        if (!waiting.admit(message)) {
-            entities.refusals().overloaded((Delivery) message, waiting.requests());
+        if (!stash.offer(message)) {
+            entities.rejector().rejectOverloaded((RequestDelivery) message, stash.requestCount());
         }
     }
 
     /** Answers everybody who waits. */
-    private void dismiss(Consumer<Delivery> answer) {
+    private void answerQueuedRequests(Consumer<RequestDelivery> answer) {
         Backlog blocked = backlog;
         backlog = null;
         if (blocked != null) {
             blocked.drain().forEach(answer);
         }
-        Stash left = waiting;
-        waiting = null;
-        if (left != null) {
-            left.empty(answer);
+        Stash stashed = stash;
+        stash = null;
+        if (stashed != null) {
+            stashed.drainRequests(answer);
         }
     }
 
-    /** Only a request brings an entity into memory, or {@link LifecycleCommand#COME} unless its shard is about to stop. */
-    private void begin(Object message) {
-        isProbing = message == Wake.INSTANCE || isQuery(message);
-        if (message instanceof Delivery delivery) {
-            Throwable failure = start(delivery.trace());
+    /** Only a request brings an entity into memory, or {@link LifecycleCommand#ACTIVATE} unless its shard is about to stop. */
+    private void receiveWhileInactive(Object message) {
+        isProbing = message == Wakeup.INSTANCE || isSettlementQuery(message);
+        if (message instanceof RequestDelivery delivery) {
+            Throwable failure = startOrBackOff(delivery.trace());
             if (failure == null) {
                 dispatch(delivery);
             } else {
-                entities.refusals().notStarted(delivery, failure);
+                entities.rejector().rejectStartFailed(delivery, failure);
             }
-        } else if (message == Wake.INSTANCE && !shard.isLeaving()) {
-            if (start(TraceContext.NONE) == null) {
+        } else if (message == Wakeup.INSTANCE && !shard.isStopping()) {
+            if (startOrBackOff(TraceContext.NONE) == null) {
                 dispatch(message);
             }
-        } else if (message == LifecycleCommand.COME && !shard.isLeaving()) {
-            start(TraceContext.NONE);
+        } else if (message == LifecycleCommand.ACTIVATE && !shard.isStopping()) {
+            startOrBackOff(TraceContext.NONE);
         } else if (message instanceof Piped) {
-            entities.tallies().undelivered.increment();
+            entities.counters().undeliveredRequests.increment();
         }
     }
 
-    private static boolean isQuery(Object message) {
-        return message instanceof Delivery delivery && delivery.key() instanceof SettledKey;
+    private static boolean isSettlementQuery(Object message) {
+        return message instanceof RequestDelivery delivery && delivery.key() instanceof SettlementQueryKey;
     }
 
-    private static boolean isRequestToActivate(Object message) {
-        return message == LifecycleCommand.COME || (message instanceof Delivery && !isQuery(message));
+    private static boolean requiresActivation(Object message) {
+        return message == LifecycleCommand.ACTIVATE
+                || (message instanceof RequestDelivery && !isSettlementQuery(message));
     }
 
-    private boolean hasRequestToActivate() {
-        return backlog != null || (waiting != null && waiting.anyMatch(Activation::isRequestToActivate));
+    private boolean hasQueuedInputRequiringActivation() {
+        return backlog != null || (stash != null && stash.anyMatch(Activation::requiresActivation));
     }
 
-    private boolean isToBeRemembered() {
+    private boolean shouldBeRemembered() {
         return shard.isRemembered() && !isProbing;
     }
 
     /** Starts the entity because of what has that trace context, or stays down; the failure if it failed at once. */
-    private @Nullable Throwable start(String trace) {
-        Failures failures = entities.backoffs().of(id);
+    private @Nullable Throwable startOrBackOff(String trace) {
+        FailureStreak streak = entities.restartTracker().failureStreak(id);
         long nowNanos = System.nanoTime();
-        if (!failures.isDue(nowNanos)) {
-            goDown(failures, nowNanos, isToBeRemembered() ? LifecycleCommand.COME : LifecycleCommand.GET_UP);
+        if (!streak.canRestart(nowNanos)) {
+            startBackoff(
+                    streak, nowNanos, shouldBeRemembered() ? LifecycleCommand.ACTIVATE : LifecycleCommand.END_BACKOFF);
             return null;
         }
-        hasFailed = failures.inRow() > 0;
-        entry = entities.arrived(this);
-        if (!isToBeRemembered()) {
-            return restore(trace);
+        isOnFailureStreak = streak.count() > 0;
+        evictionEntry = entities.onActivated(this);
+        if (!shouldBeRemembered()) {
+            return createAndRecoverInstance(trace);
         }
-        remember();
+        registerAsRemembered();
         return null;
     }
 
-    private void remember() {
-        state = State.ENTERING;
-        shard.ownerActor().tell(new RememberedEntitiesActor.Enter(this), ActorRef.noSender());
+    private void registerAsRemembered() {
+        state = State.REGISTERING;
+        shard.ownerActor().tell(new RememberedEntitiesActor.Add(this), ActorRef.noSender());
     }
 
     /** Begins a new instance with what is stored. */
-    private @Nullable Throwable restore(String trace) {
+    private @Nullable Throwable createAndRecoverInstance(String trace) {
         EntityInstance created;
         try {
-            storage = entities.storageFor(this, shard.ownerActor());
+            storage = entities.openStorage(this, shard.ownerActor());
             created = new EntityInstance(this, entities, storage);
-        } catch (Throwable broken) { // whatever the user's constructor throws
-            return failed(broken);
+        } catch (Throwable thrown) { // whatever the user's constructor throws
+            return onStartFailed(thrown);
         }
         instance = created;
-        if (storage == Storage.NONE) {
+        if (storage == EntityStorage.NONE) {
             return activate();
         }
-        state = State.READING;
-        created.recovers(trace);
-        if (created.mayAct()) {
-            storage.read(created);
+        state = State.RECOVERING;
+        created.beginRecoveryObservation(trace);
+        if (created.hasLease()) {
+            storage.recover(created);
         } else {
             tell(new Report(storage, Result.FAILED, new NotOwner("its node has no lease")));
         }
@@ -597,53 +607,54 @@ public final class Activation extends Worker implements Resident, Storage.Client
     }
 
     /** It is on the list of remembered entities, or has read what is stored, or that has failed. */
-    private void comeNearer(Report report) {
-        if (report.result() != Result.DONE) {
-            dismissIfFailed(failed(report.reason()));
+    private void onStartupStepCompleted(Report report) {
+        if (report.result() != Result.SUCCEEDED) {
+            rejectQueuedIfStartFailed(onStartFailed(report.causeOrDefault()));
         } else {
-            dismissIfFailed(state == State.ENTERING ? restore(TraceContext.NONE) : recovered());
+            rejectQueuedIfStartFailed(
+                    state == State.REGISTERING ? createAndRecoverInstance(TraceContext.NONE) : onRecovered());
         }
     }
 
-    private @Nullable Throwable recovered() {
-        MessageRelay relay = present().relay();
+    private @Nullable Throwable onRecovered() {
+        MessageRelay relay = requireInstance().relayIfPresent();
         if (relay == null) {
             shard.deliveryProgress().remove(id);
         } else {
-            relay.recovered();
+            relay.onRecovered();
         }
-        if (isProbing && !hasRequestToActivate() && (relay == null || !relay.hasWorkNow())) {
+        if (isProbing && !hasQueuedInputRequiringActivation() && (relay == null || !relay.hasWorkNow())) {
             finishProbe();
             return null;
         }
         if (isProbing && shard.isRemembered()) {
             isProbing = false;
-            release();
-            remember();
+            closeInstance();
+            registerAsRemembered();
             return null;
         }
         return activate();
     }
 
     private void finishProbe() {
-        EntityInstance probed = present();
-        probed.unwatch(SUCCESS, null);
-        boolean wasWoken = waiting != null && waiting.anyMatch(Wake.INSTANCE::equals);
-        dismiss(query -> entities.inputs().dispatch(probed, query));
-        if (wasWoken && probed.mayAct()) {
-            probed.relaying().reminders().updateWakeup();
+        EntityInstance probed = requireInstance();
+        probed.endObservation(SUCCESS, null);
+        boolean wasWoken = stash != null && stash.anyMatch(Wakeup.INSTANCE::equals);
+        answerQueuedRequests(query -> entities.inputDispatcher().dispatch(probed, query));
+        if (wasWoken && probed.hasLease()) {
+            probed.getOrCreateRelay().reminders().updateWakeup();
         } else if (wasWoken) {
-            comesAgain();
+            retryWakeupLater();
         }
-        leave();
+        deactivate();
     }
 
     private @Nullable Throwable activate() {
-        state = State.PRESENT;
+        state = State.ACTIVE;
         isProbing = false;
-        Throwable failure = present().run(EntityBehavior::activate);
+        Throwable failure = requireInstance().runLifecycleCallback(EntityBehavior::activate);
         if (failure != null) {
-            return failed(failure);
+            return onStartFailed(failure);
         }
         if (backlog != null) {
             backlog.unblock();
@@ -651,54 +662,54 @@ public final class Activation extends Worker implements Resident, Storage.Client
         if (failedMessages != null) {
             failedMessages.onRestarted(System.nanoTime());
         }
-        MessageRelay relay = present().relay();
+        MessageRelay relay = requireInstance().relayIfPresent();
         if (relay != null && relay.hasWorkNow()) {
-            wake();
+            requestWakeup();
         }
         return null;
     }
 
     /** It could not start. A remembered entity tries again by itself, others with the next request. */
-    private Throwable failed(Throwable cause) {
-        isProbing &= !hasRequestToActivate();
-        if (hasFailed || cause instanceof NotOwner) {
+    private Throwable onStartFailed(Throwable cause) {
+        isProbing &= !hasQueuedInputRequiringActivation();
+        if (isOnFailureStreak || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", label(), cause.toString());
         } else { // the stack is worth its lines once
             LOG.warn("{} could not start", label(), cause);
         }
-        if (cause instanceof NotOwner && !isToBeRemembered()) {
-            comesAgain();
-            leave(); // that was no failure of the entity's
+        if (cause instanceof NotOwner && !shouldBeRemembered()) {
+            retryWakeupLater();
+            deactivate(); // that was no failure of the entity's
         } else {
-            giveUp();
+            deactivateAfterFailure();
         }
         return cause;
     }
 
-    private void dismissIfFailed(@Nullable Throwable failure) {
+    private void rejectQueuedIfStartFailed(@Nullable Throwable failure) {
         if (failure != null) {
-            dismiss(waiter -> entities.refusals().notStarted(waiter, failure));
+            answerQueuedRequests(waiter -> entities.rejector().rejectStartFailed(waiter, failure));
         }
     }
 
     /** It is not known what is stored, and this node may not be the owner any more: the entity leaves memory. */
-    private void lost(Throwable cause) {
-        String store = storage == Storage.NONE ? "the list of remembered entities" : storage.name();
-        LOG.warn("[{}] leaves memory: {} failed: [{}]", label(), store, cause.toString());
+    private void onStorageFailed(Throwable cause) {
+        String store = storage == EntityStorage.NONE ? "the list of remembered entities" : storage.displayName();
+        LOG.warn("Deactivating [{}] because {} failed: [{}]", label(), store, cause.toString());
         if (isWriting()) {
-            present().writeFailed(store + " failed the write", cause);
+            requireInstance().onWriteFailed(store + " failed the write", cause);
         }
-        giveUp();
-        dismiss(entities.refusals()::undelivered);
+        deactivateAfterFailure();
+        answerQueuedRequests(entities.rejector()::rejectStopped);
     }
 
-    private void giveUp() {
+    private void deactivateAfterFailure() {
         long nowNanos = System.nanoTime();
-        Failures failures = entities.backoffs().failed(id, nowNanos);
-        comesAgain();
-        leave();
-        if (isToBeRemembered() && !shard.isLeaving()) {
-            goDown(failures, nowNanos, LifecycleCommand.COME);
+        FailureStreak streak = entities.restartTracker().recordFailure(id, nowNanos);
+        retryWakeupLater();
+        deactivate();
+        if (shouldBeRemembered() && !shard.isStopping()) {
+            startBackoff(streak, nowNanos, LifecycleCommand.ACTIVATE);
         }
     }
 
@@ -706,150 +717,152 @@ public final class Activation extends Worker implements Resident, Storage.Client
      * Restarts a failed entity from its stored state, at once or after a back-off. A stored message, reply handler or
      * reminder backs off by itself, so its failure does not keep the entity from serving everything else.
      */
-    private void startAgain(EntityFailure failure) {
+    private void restartAfterFailure(EntityFailure failure) {
         LOG.warn("{}", failure.getMessage(), failure.getCause());
-        if (present().isHandlingStoredWork()) {
-            comesAgain();
-            release();
-            dismissIfFailed(restore(TraceContext.NONE));
+        if (requireInstance().isHandlingStoredWork()) {
+            retryWakeupLater();
+            closeInstance();
+            rejectQueuedIfStartFailed(createAndRecoverInstance(TraceContext.NONE));
             return;
         }
         long nowNanos = System.nanoTime();
-        Failures failures = entities.backoffs().failed(id, nowNanos);
-        hasFailed = true;
-        comesAgain();
-        if (failures.isDue(nowNanos)) {
-            release();
-            dismissIfFailed(restore(TraceContext.NONE));
+        FailureStreak streak = entities.restartTracker().recordFailure(id, nowNanos);
+        isOnFailureStreak = true;
+        retryWakeupLater();
+        if (streak.canRestart(nowNanos)) {
+            closeInstance();
+            rejectQueuedIfStartFailed(createAndRecoverInstance(TraceContext.NONE));
         } else {
-            leave();
-            if (!shard.isLeaving()) {
-                goDown(failures, nowNanos, LifecycleCommand.COME);
+            deactivate();
+            if (!shard.isStopping()) {
+                startBackoff(streak, nowNanos, LifecycleCommand.ACTIVATE);
             }
-            dismiss(entities.refusals()::down);
+            answerQueuedRequests(entities.rejector()::rejectDuringBackoff);
         }
     }
 
-    /** Stays down for as long as its failures demand, and then gets the command {@code then}. */
-    private void goDown(Failures failures, long nowNanos, LifecycleCommand then) {
-        state = State.DOWN;
-        later(Duration.ofNanos(Math.max(1, failures.startsAtNanos() - nowNanos)), then);
+    /** Stays down for as long as its failures demand, and then gets the command {@code commandAfterBackoff}. */
+    private void startBackoff(FailureStreak streak, long nowNanos, LifecycleCommand commandAfterBackoff) {
+        state = State.BACKING_OFF;
+        tellAfter(Duration.ofNanos(Math.max(1, streak.restartAtNanos() - nowNanos)), commandAfterBackoff);
     }
 
-    private void stayDown(Object message) {
-        if (message instanceof Delivery delivery) {
-            entities.refusals().down(delivery);
-        } else if (message == Wake.INSTANCE) {
-            comesAgain();
+    private void receiveWhileBackingOff(Object message) {
+        if (message instanceof RequestDelivery delivery) {
+            entities.rejector().rejectDuringBackoff(delivery);
+        } else if (message == Wakeup.INSTANCE) {
+            retryWakeupLater();
         } else if (message instanceof LifecycleCommand) {
-            state = State.ABSENT;
-            begin(message);
+            state = State.INACTIVE;
+            receiveWhileInactive(message);
         }
     }
 
     /** Nothing is stored any more; then it must not come back by itself, either. */
-    private void erased() {
-        if (storage != Storage.NONE && shard.isRemembered()) {
+    private void onErased() {
+        if (storage != EntityStorage.NONE && shard.isRemembered()) {
             storage.close();
-            storage = Storage.NONE;
-            shard.ownerActor().tell(new RememberedEntitiesActor.Forget(this), ActorRef.noSender());
+            storage = EntityStorage.NONE;
+            shard.ownerActor().tell(new RememberedEntitiesActor.Erase(this), ActorRef.noSender());
             return;
         }
         try {
-            present().forgotten();
+            requireInstance().onErased();
         } catch (EntityFailure failure) { // its caller knows
             LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
         }
-        next(Agenda.NEVER);
-        worked();
-        makeWay();
+        rescheduleWakeup(WakeupSchedule.NEVER);
+        resetFailureStreak();
+        restartAfterErasure();
     }
 
     /** Those who wait, if any, find the entity as it was at first. */
-    private void makeWay() {
-        LifecycleCommand command = parting;
-        leave();
+    private void restartAfterErasure() {
+        LifecycleCommand command = pendingPassivation;
+        deactivate();
         shard.deliveryProgress().remove(id);
         if (waitingRequests() == 0) {
-            waiting = null;
+            stash = null;
             backlog = null;
             return;
         }
         if (backlog != null && backlog.isFinished()) {
             backlog = null;
         }
-        isProbing = !hasRequestToActivate();
-        parting = command;
-        dismissIfFailed(start(TraceContext.NONE));
+        isProbing = !hasQueuedInputRequiringActivation();
+        pendingPassivation = command;
+        rejectQueuedIfStartFailed(startOrBackOff(TraceContext.NONE));
     }
 
     /** Leaves memory in good order. */
-    private void part(LifecycleCommand command) {
-        parting = null;
-        if (command == LifecycleCommand.MAKE_ROOM && entry != null && entities.takesBack(entry)) {
+    private void passivate(LifecycleCommand command) {
+        pendingPassivation = null;
+        if (command == LifecycleCommand.EVICT && evictionEntry != null && entities.tryCancelEviction(evictionEntry)) {
             return;
         }
-        if (command == LifecycleCommand.LEAVE && !present().behavior().drain() && !isPastStopDeadline()) {
-            later(DRAIN_POLL_INTERVAL, command);
+        if (command == LifecycleCommand.PASSIVATE
+                && !requireInstance().behavior().drain()
+                && !isPastStopDeadline()) {
+            tellAfter(DRAIN_POLL_INTERVAL, command);
             return;
         }
-        parting = command;
+        pendingPassivation = command;
         if (backlog != null) { // It leaves once the backlog is empty.
-            backlog.close(System.nanoTime());
+            backlog.startHandOffGracePeriod(System.nanoTime());
             return;
         }
-        if (entities.inputs().storeDeliveryProgress(present())) { // it leaves once that is written
+        if (entities.inputDispatcher().storeDeliveryProgress(requireInstance())) { // it leaves once that is written
             return;
         }
-        parting = null;
-        MessageRelay relay = present().relay();
-        if (relay != null && present().mayAct()) {
+        pendingPassivation = null;
+        MessageRelay relay = requireInstance().relayIfPresent();
+        if (relay != null && requireInstance().hasLease()) {
             relay.reminders().beforePassivation();
         }
-        Throwable failure = present().run(EntityBehavior::passivate);
+        Throwable failure = requireInstance().runLifecycleCallback(EntityBehavior::passivate);
         if (failure != null) {
-            LOG.warn("{} failed as it left memory", label(), failure);
+            LOG.warn("{} failed in onPassivate", label(), failure);
         }
-        shard.forget(this);
-        leave();
+        shard.removeFromRemembered(this);
+        deactivate();
     }
 
     private boolean isPastStopDeadline() {
-        return shard.leavingNanos(System.nanoTime())
-                >= entities.hosting().settings().stopDeadline().toNanos();
+        return shard.stoppingForNanos(System.nanoTime())
+                >= entities.typeContext().settings().stopDeadline().toNanos();
     }
 
     /** Ends at once, whatever it did. */
-    private void end(Throwable cause) {
+    private void abort(Throwable cause) {
         if (isWriting()) {
-            present().writeFailed("it ended while it wrote", cause);
+            requireInstance().onWriteFailed("the entity was stopped during the write", cause);
         }
-        leave();
-        dismiss(entities.refusals()::undelivered);
+        deactivate();
+        answerQueuedRequests(entities.rejector()::rejectStopped);
     }
 
     /** Leaves memory. Another instance may come in its place. */
-    private void leave() {
-        release();
-        state = State.ABSENT;
-        parting = null;
-        EvictionEntry<Activation> left = entry;
-        entry = null;
-        if (left != null) {
-            entities.left(left);
+    private void deactivate() {
+        closeInstance();
+        state = State.INACTIVE;
+        pendingPassivation = null;
+        EvictionEntry<Activation> removed = evictionEntry;
+        evictionEntry = null;
+        if (removed != null) {
+            entities.onDeactivated(removed);
         }
     }
 
-    private void release() {
+    private void closeInstance() {
         if (instance != null) {
             instance.close();
         }
         instance = null;
         storage.close();
-        storage = Storage.NONE;
+        storage = EntityStorage.NONE;
     }
 
-    private EntityInstance present() {
+    private EntityInstance requireInstance() {
         if (instance == null) {
             throw new AssertionError(label() + " is " + state + " without an instance");
         }

@@ -1,10 +1,10 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.request.RequestKey;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestDelivery;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backlog {
     /** The interval at which the owner calls {@link #tick}. */
-    static final Duration TICK = Duration.ofMillis(100);
+    static final Duration TICK_INTERVAL = Duration.ofMillis(100);
 
     /** The time reserved for a failure to reach the caller before its timeout. */
     private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
@@ -51,7 +51,7 @@ final class Backlog {
 
     private final long askTimeoutNanos;
     private final int maxRequests;
-    private final BiConsumer<Delivery, String> onFailure;
+    private final BiConsumer<RequestDelivery, String> onFailure;
     private final Set<Entry> queue = new LinkedHashSet<>();
     private final Set<Entry> asks = new LinkedHashSet<>();
     private final Map<String, Entry> byKey = new HashMap<>();
@@ -68,31 +68,31 @@ final class Backlog {
     private boolean isErasure;
     private long lastProgressNanos;
     /** The ask for which blocked requests are being failed. */
-    private @Nullable Entry urgent;
+    private @Nullable Entry urgentAsk;
 
     private boolean isClosing;
     private long closesAtNanos;
 
     private static final class Entry {
-        private Delivery delivery;
-        private long expiresNanos;
-        private long urgentNanos;
+        private RequestDelivery delivery;
+        private long expiresAtNanos;
+        private long urgentAtNanos;
         /** The attempt has failed, and the place is kept for the next one. */
         private boolean isReserved;
 
-        Entry(Delivery delivery) {
+        Entry(RequestDelivery delivery) {
             this.delivery = delivery;
         }
 
         @Nullable
         String key() {
-            return delivery.key() instanceof RequestKey key ? key.text() : null;
+            return delivery.key() instanceof IdempotencyKey key ? key.text() : null;
         }
 
         String requestName() {
-            return delivery.request() instanceof Encoded encoded
+            return delivery.request() instanceof EncodedValue encoded
                     ? encoded.name()
-                    : WireNames.of(delivery.request().getClass());
+                    : WireNames.nameOf(delivery.request().getClass());
         }
     }
 
@@ -102,7 +102,7 @@ final class Backlog {
      * @param askTimeout applies to tells, and to asks whose timeout is unknown
      * @param onFailure receives each request that leaves unhandled, with the text for its caller
      */
-    Backlog(Duration askTimeout, int maxRequests, BiConsumer<Delivery, String> onFailure, long nowNanos) {
+    Backlog(Duration askTimeout, int maxRequests, BiConsumer<RequestDelivery, String> onFailure, long nowNanos) {
         this.askTimeoutNanos = askTimeout.toNanos();
         this.maxRequests = maxRequests;
         this.onFailure = onFailure;
@@ -110,29 +110,29 @@ final class Backlog {
     }
 
     /** Queues a request. Returns false if there is no room for it. */
-    boolean add(Delivery delivery, long nowNanos) {
-        if (delivery.key() instanceof RequestKey key && overtakenKeys.remove(key.text()) != null) {
-            fail(new Entry(delivery), Verdict.OVERTAKEN);
+    boolean add(RequestDelivery delivery, long nowNanos) {
+        if (delivery.key() instanceof IdempotencyKey key && overtakenKeys.remove(key.text()) != null) {
+            fail(new Entry(delivery), ReplyStatus.OVERTAKEN_SUFFIX);
             return true;
         }
-        Entry earlier = delivery.key() instanceof RequestKey key ? byKey.get(key.text()) : null;
+        Entry earlier = delivery.key() instanceof IdempotencyKey key ? byKey.get(key.text()) : null;
         if (earlier != null) {
             if (!earlier.isReserved) {
                 fail(earlier, "; the same key has been sent again");
             }
             earlier.delivery = delivery;
             earlier.isReserved = false;
-            earlier.expiresNanos = nowNanos + expiresInNanos(delivery);
+            earlier.expiresAtNanos = nowNanos + expiresInNanos(delivery);
             return true;
         }
-        boolean isAsk = !delivery.replyTo().isTold();
-        if (queue.size() >= maxRequests || (isAsk && asks.size() >= Stash.MOST_REQUESTS)) {
+        boolean isAsk = !delivery.replyTo().isOneWay();
+        if (queue.size() >= maxRequests || (isAsk && asks.size() >= Stash.MAX_REQUESTS)) {
             return false;
         }
         Entry entry = new Entry(delivery);
         String key = entry.key();
-        entry.expiresNanos = nowNanos + expiresInNanos(delivery);
-        entry.urgentNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
+        entry.expiresAtNanos = nowNanos + expiresInNanos(delivery);
+        entry.urgentAtNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
         queue.add(entry);
         if (isAsk) {
             asks.add(entry);
@@ -144,11 +144,11 @@ final class Backlog {
     }
 
     /** Records that the first request cannot be handled until the condition holds. */
-    void block(String why, boolean isErasure, BooleanSupplier condition) {
+    void block(String blockReason, boolean isErasure, BooleanSupplier condition) {
         this.isErasure = isErasure;
         running = null;
         blocked = first();
-        reason = why;
+        reason = blockReason;
         isUnblocked = condition;
     }
 
@@ -159,16 +159,16 @@ final class Backlog {
 
     /** Returns the next request to handle, or null if none can be. Call {@link #block} if it turns out to be blocked. */
     @Nullable
-    Delivery poll(long nowNanos) {
+    RequestDelivery poll(long nowNanos) {
         finishRunning(nowNanos);
         for (Entry first = first(); first != null; first = first()) {
             boolean isOverdue = isClosing && nowNanos - closesAtNanos >= 0;
-            if (expire(first, nowNanos)) {
+            if (removeIfExpired(first, nowNanos)) {
                 continue;
             }
             if (first.isReserved) {
-                if (urgent != null && urgent != first) {
-                    overtakenKeys.put(first.key(), first.expiresNanos);
+                if (urgentAsk != null && urgentAsk != first) {
+                    overtakenKeys.put(first.key(), first.expiresAtNanos);
                 } else if (!isOverdue) {
                     return null;
                 }
@@ -179,11 +179,11 @@ final class Backlog {
             } else if (isOverdue) {
                 remove(first);
                 fail(first, "; nothing was done, and its shard is moving");
-            } else if (urgent != null && urgent != first) {
+            } else if (urgentAsk != null && urgentAsk != first) {
                 remove(first);
-                fail(first, Verdict.OVERTAKEN);
-            } else if (first.delivery.replyTo().isTold()
-                    && nowNanos - first.expiresNanos >= 0
+                fail(first, ReplyStatus.OVERTAKEN_SUFFIX);
+            } else if (first.delivery.replyTo().isOneWay()
+                    && nowNanos - first.expiresAtNanos >= 0
                     && nowNanos - lastProgressNanos >= askTimeoutNanos) {
                 remove(first);
                 fail(first, "; nothing was done");
@@ -197,7 +197,7 @@ final class Backlog {
     /** Fails the asks that have run out of time, and looks for one that should not wait any longer. */
     void tick(long nowNanos) {
         finishRunning(nowNanos);
-        List.copyOf(asks).forEach(ask -> expire(ask, nowNanos));
+        List.copyOf(asks).forEach(ask -> removeIfExpired(ask, nowNanos));
         overtakenKeys.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
         if (blocked == null || nowNanos - lastProgressNanos < STALL_NANOS) {
             return;
@@ -205,16 +205,16 @@ final class Backlog {
         // Another request of the same class would most likely block, too.
         String blockedName = blocked.requestName();
         for (Entry ask : asks) {
-            if (nowNanos - ask.urgentNanos >= 0
+            if (nowNanos - ask.urgentAtNanos >= 0
                     && !ask.isReserved
                     && !ask.requestName().equals(blockedName)) {
-                urgent = ask;
+                urgentAsk = ask;
             }
         }
     }
 
     /** Starts the grace period before the shard moves. */
-    void close(long nowNanos) {
+    void startHandOffGracePeriod(long nowNanos) {
         if (!isClosing) {
             isClosing = true;
             closesAtNanos = nowNanos + HAND_OFF_GRACE_NANOS;
@@ -222,8 +222,8 @@ final class Backlog {
     }
 
     /** Removes and returns all requests that have been neither handled nor failed. */
-    List<Delivery> drain() {
-        List<Delivery> waiting = queue.stream()
+    List<RequestDelivery> drain() {
+        List<RequestDelivery> waiting = queue.stream()
                 .filter(entry -> entry != running && !entry.isReserved)
                 .map(entry -> entry.delivery)
                 .toList();
@@ -254,17 +254,17 @@ final class Backlog {
     }
 
     /** Returns whether an ask has been removed because its time is up. */
-    private boolean expire(Entry entry, long nowNanos) {
-        boolean isLate = nowNanos - entry.expiresNanos >= 0
-                || (!entry.isReserved && entry.delivery.replyTo().isGivenUp());
-        if (!isLate || entry.delivery.replyTo().isTold()) {
+    private boolean removeIfExpired(Entry entry, long nowNanos) {
+        boolean isLate = nowNanos - entry.expiresAtNanos >= 0
+                || (!entry.isReserved && entry.delivery.replyTo().isFinished());
+        if (!isLate || entry.delivery.replyTo().isOneWay()) {
             return false;
         }
         if (!entry.isReserved) {
             fail(entry, "; nothing was done, ask again later");
             if (entry.key() != null) {
                 entry.isReserved = true;
-                entry.expiresNanos = nowNanos + RESERVATION_NANOS;
+                entry.expiresAtNanos = nowNanos + RESERVATION_NANOS;
                 return false;
             }
         }
@@ -282,19 +282,19 @@ final class Backlog {
         asks.remove(entry);
         byKey.remove(entry.key());
         running = running == entry ? null : running;
-        urgent = urgent == entry ? null : urgent;
+        urgentAsk = urgentAsk == entry ? null : urgentAsk;
     }
 
     private @Nullable Entry first() {
         return queue.isEmpty() ? null : queue.iterator().next();
     }
 
-    private long expiresInNanos(Delivery delivery) {
+    private long expiresInNanos(RequestDelivery delivery) {
         long remaining = remainingNanos(delivery);
-        return delivery.replyTo().isTold() ? remaining : remaining - Math.min(MAX_MARGIN_NANOS, remaining / 2);
+        return delivery.replyTo().isOneWay() ? remaining : remaining - Math.min(MAX_MARGIN_NANOS, remaining / 2);
     }
 
-    private long remainingNanos(Delivery delivery) {
+    private long remainingNanos(RequestDelivery delivery) {
         long millis = delivery.replyTo().remainingMillis();
         return millis < 0 ? askTimeoutNanos : TimeUnit.MILLISECONDS.toNanos(millis);
     }

@@ -36,14 +36,14 @@ final class DeliveryProgress {
         return unanswered.values();
     }
 
-    void saveRetries(String entityId, @Nullable RetryState state) {
+    void saveRetryState(String entityId, @Nullable RetryState state) {
         if (state != null) {
             retries.put(entityId, state);
         }
     }
 
     @Nullable
-    RetryState takeRetries(String entityId) {
+    RetryState takeRetryState(String entityId) {
         return retries.remove(entityId);
     }
 

@@ -5,6 +5,6 @@ final class EntityFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     EntityFailure(Activation entity, Throwable cause) {
-        super(entity.label() + " failed and starts again from its stored state", cause);
+        super(entity.label() + " failed and restarts from its stored state", cause);
     }
 }

@@ -3,22 +3,22 @@ package dev.muster.sharding.entity;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.behavior.DeferredReplies;
+import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.LedgerKeeper;
-import dev.muster.sharding.behavior.MustWait;
-import dev.muster.sharding.behavior.Output;
-import dev.muster.sharding.behavior.PutOff;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.entity.RunningTimers.Fired;
-import dev.muster.sharding.observation.Activity;
-import dev.muster.sharding.observation.Step.Result;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.behavior.WriteBlockedException;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.observation.EntityStep.Result;
+import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.Verdict;
-import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.storage.EntityStorage;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  *
  * <p>Calls go in one direction. {@link InputDispatcher} decides which handler an input runs, and calls this class. This
  * class calls the collaborators that own the state of each feature: {@link RunningTimers}, {@link MessageRelay},
- * {@link PutOff} and {@link Watched}. They are created on first use, because most entities need none of them. They never
+ * {@link DeferredReplies} and {@link ActiveObservation}. They are created on first use, because most entities need none of them. They never
  * run a handler themselves, but put an input into the activation's mailbox.
  *
  * <p>An entity does nothing while its node has no lease, as it may live elsewhere already: requests are refused, timers and pipes
@@ -42,20 +42,20 @@ import org.slf4j.Logger;
  *
  * <p>Not thread safe: the entity's activation owns it.
  */
-final class EntityInstance implements Output.Handler, Storage.Instance {
+final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Instance {
     private static final Logger LOG = OneLineLogger.of(Activation.class);
 
     private final LocalEntities entities;
     private final EntityBehavior behavior;
     private final Activation activation;
-    private final Storage storage;
+    private final EntityStorage storage;
     private final NodeLease lease;
-    /** The message in hand, as it came: a {@link Delivery}, whose sender may wait for an answer, or one of its own, such as {@link Fired}. */
-    private @Nullable Object message;
+    /** The message in hand, as it came: a {@link RequestDelivery}, whose sender may wait for an answer, or one of its own, such as {@link TimerFired}. */
+    private @Nullable Object currentInput;
     /** Begins the write that the outputs in hand end with. */
-    private Storage.@Nullable Write write;
+    private EntityStorage.@Nullable EncodedWrite encodedWrite;
 
-    private Watched watched = Watched.NOT;
+    private ActiveObservation observation = ActiveObservation.NONE;
 
     private @Nullable Throwable failure;
     /** Null as long as it never had one, as most entities; so are the next two. */
@@ -63,22 +63,22 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     /** What it remembers beside its state, and sends to others. */
     private @Nullable MessageRelay relay;
     /** What is to be answered later. */
-    private @Nullable PutOff putOff;
+    private @Nullable DeferredReplies deferredReplies;
     /** Nothing is left of the entity that this was. */
-    private boolean isForgotten;
+    private boolean isErased;
     /** The latest input was a stored message, a reply to one or a reminder, which have their own back-off. */
     private boolean isHandlingStoredWork;
 
-    EntityInstance(Activation activation, LocalEntities entities, Storage storage) {
+    EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
         this.entities = entities;
         this.activation = activation;
         this.storage = storage;
         this.lease = entities.lease();
-        this.behavior = entities.hosting().open(activation.entityId());
+        this.behavior = entities.typeContext().createBehavior(activation.entityId());
         behavior.handlers()
-                .attach(
-                        entities.hosting().protocol(),
-                        () -> relay == null ? null : relay.keeper().reminders());
+                .attachTaggedReplyHandler(
+                        entities.typeContext().protocol(),
+                        () -> relay == null ? null : relay.tracker().reminders());
     }
 
     @Override
@@ -87,34 +87,34 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     }
 
     @Override
-    public @Nullable LedgerKeeper keeper() {
-        return relay == null ? null : relay.keeper();
+    public @Nullable DeliveryTracker trackerIfPresent() {
+        return relay == null ? null : relay.tracker();
     }
 
     @Override
-    public void forgetLedger() {
+    public void clearDeliveryState() {
         relay = null;
     }
 
     @Override
-    public LedgerKeeper keeping() {
-        return relaying().keeper();
+    public DeliveryTracker getOrCreateTracker() {
+        return getOrCreateRelay().tracker();
     }
 
     @Nullable
-    MessageRelay relay() {
+    MessageRelay relayIfPresent() {
         return relay;
     }
 
-    MessageRelay relaying() {
+    MessageRelay getOrCreateRelay() {
         if (relay == null) {
-            relay = new MessageRelay(activation, entities.hosting());
+            relay = new MessageRelay(activation, entities.typeContext());
         }
         return relay;
     }
 
     @Nullable
-    RunningTimers timers() {
+    RunningTimers timersIfPresent() {
         return timers;
     }
 
@@ -122,8 +122,8 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         return activation;
     }
 
-    boolean isForgotten() {
-        return isForgotten;
+    boolean isErased() {
+        return isErased;
     }
 
     boolean isHandlingStoredWork() {
@@ -131,114 +131,120 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     }
 
     /** It begins to read what is stored, because of a request with a trace context. */
-    void recovers(String trace) {
-        watched = Watched.of(entities.observer().recover(activation.entityId(), trace));
+    void beginRecoveryObservation(String trace) {
+        observation = ActiveObservation.of(entities.observer().startRecovery(activation.entityId(), trace));
     }
 
     /** Has the entity's code decide on a request, which lasts until that is answered. */
-    <T> T decide(Class<?> request, String trace, Supplier<T> code) {
-        watched = Watched.of(entities.observer().handle(activation.entityId(), request, trace));
-        return watched.run(code);
+    <T> T observeHandler(Class<?> request, String trace, Supplier<T> userCode) {
+        observation = ActiveObservation.of(entities.observer().startHandling(activation.entityId(), request, trace));
+        return observation.runInScope(userCode);
     }
 
     /** What it was at is over. */
-    void unwatch(Result result, @Nullable Throwable cause) {
-        if (watched != Watched.NOT) {
-            watched.end(result, cause);
-            watched = Watched.NOT;
+    void endObservation(Result result, @Nullable Throwable cause) {
+        if (observation != ActiveObservation.NONE) {
+            observation.end(result, cause);
+            observation = ActiveObservation.NONE;
         }
     }
 
     /** Returns whether the input being handled is an ask or a tell. */
-    private boolean isHandlingCaller() {
-        return message instanceof Delivery delivery && delivery.isFromCaller();
+    private boolean isHandlingAskOrTell() {
+        return currentInput instanceof RequestDelivery delivery && delivery.isFromCaller();
     }
 
     /** Whether this node has a lease now. */
-    boolean mayAct() {
+    boolean hasLease() {
         return lease.isValid();
     }
 
-    /** Carries out what a message leads to that is no {@link Delivery}, so that nobody waits for it. */
-    void react(Object inHand, List<Output> outputs) {
-        message = inHand;
-        carryOut(outputs);
+    /** Carries out what a message leads to that is no {@link RequestDelivery}, so that nobody waits for it. */
+    void performInternalInput(Object input, List<BehaviorOutput> outputs) {
+        currentInput = input;
+        performIfLeaseValid(outputs);
     }
 
     /** Runs the handler of an admitted request, and carries out its outputs. */
-    void handleRequest(Delivery delivery, Object request) {
-        message = delivery;
-        Activity activity = entities.observer().handle(activation.entityId(), request.getClass(), delivery.trace());
+    void handleRequest(RequestDelivery delivery, Object request) {
+        currentInput = delivery;
+        ObservedActivity activity =
+                entities.observer().startHandling(activation.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
-            carryOut(receive(request));
+            performIfLeaseValid(receive(request));
             return;
         }
-        if (delivery.request() instanceof Encoded encoded) {
-            activity.hasBytes(encoded.cbor().size());
+        if (delivery.request() instanceof EncodedValue encoded) {
+            activity.setSizeBytes(encoded.cbor().size());
         }
-        watched = Watched.of(activity);
-        carryOut(watched.run(() -> receive(request)));
+        observation = ActiveObservation.of(activity);
+        performIfLeaseValid(observation.runInScope(() -> receive(request)));
     }
 
-    private List<Output> receive(Object request) {
-        return relay != null && relay.keeper().isInHand() ? behavior.receiveOnce(request) : behavior.receive(request);
+    private List<BehaviorOutput> receive(Object request) {
+        return relay != null && relay.tracker().hasCurrentInput()
+                ? behavior.receiveIdempotent(request)
+                : behavior.receive(request);
     }
 
-    void written() {
+    void onWriteCommitted() {
         if (relay != null) {
-            relay.keeper().written();
+            relay.tracker().onWriteCommitted();
         }
-        watched.written();
-        perform(watched.run(behavior::written));
+        observation.onWriteCommitted();
+        performOutputs(observation.runInScope(behavior::onWriteCommitted));
         if (relay != null && lease.isValid()) {
-            relay.send();
+            relay.sendPending();
         }
     }
 
     /** Answers whoever had the entity erased. */
-    void forgotten() {
-        isForgotten = true;
-        perform(behavior.written());
+    void onErased() {
+        isErased = true;
+        performOutputs(behavior.onWriteCommitted());
     }
 
     /** Tells the entity that it has come into memory, or leaves it; returns the failure if its code throws. */
     @Nullable
-    Throwable run(Function<EntityBehavior, List<Output>> code) {
-        message = null;
-        watched.run(() -> code.apply(behavior)).forEach(output -> output.handledBy(this));
-        unwatch(Result.SUCCESS, null);
+    Throwable runLifecycleCallback(Function<EntityBehavior, List<BehaviorOutput>> userCode) {
+        currentInput = null;
+        observation.runInScope(() -> userCode.apply(behavior)).forEach(output -> output.dispatchTo(this));
+        endObservation(Result.SUCCESS, null);
         return failure;
     }
 
     /** Answers the request in hand with a failure of the journal. */
-    void writeFailed(String what, Throwable cause) {
-        entities.tallies().failedWrites.increment();
-        unwatch(Result.FAILED, cause);
-        backOff(cause);
-        answered().fail(Verdict.WRITE_FAILED, activation.label() + ": " + what + ": " + Refusals.text(cause));
+    void onWriteFailed(String description, Throwable cause) {
+        entities.counters().failedWrites.increment();
+        endObservation(Result.FAILED, cause);
+        backOffFailedInput(cause);
+        finishCurrentInput()
+                .fail(
+                        ReplyStatus.WRITE_FAILED,
+                        activation.label() + ": " + description + ": " + RequestRejector.describeFailure(cause));
     }
 
     /** Whether a timer runs. May be read by any thread, which may be told what was. */
     boolean hasTimers() {
-        RunningTimers present = timers;
-        return present != null && !present.isEmpty();
+        RunningTimers current = timers;
+        return current != null && !current.isEmpty();
     }
 
     /** Whether a pipe is under way, or a message after whose answer the next can go. May be read by any thread, which may be told what was. */
-    boolean isBusy() {
-        MessageRelay present = relay;
-        return behavior.hasPipes() || (present != null && present.isSending());
+    boolean hasWorkInFlight() {
+        MessageRelay current = relay;
+        return behavior.hasPendingPipes() || (current != null && current.isSending());
     }
 
     /** Ends the entity's timers, and lets those ask again whom it wanted to answer later. */
     void close() {
         behavior.onStopped();
-        unwatch(Result.FAILED, null);
+        endObservation(Result.FAILED, null);
         if (relay != null) {
             relay.close();
         }
-        if (putOff != null) {
-            putOff.end();
+        if (deferredReplies != null) {
+            deferredReplies.close();
         }
         if (timers != null) {
             timers.cancelAll();
@@ -246,91 +252,92 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     }
 
     @Override
-    public void reply(Output.Reply output) {
-        unwatch(Result.SUCCESS, null);
-        Object inHand = message;
-        ReplyTo answered = answered();
-        if (inHand instanceof Delivery delivery && !answered.isTold()) {
-            answered.reply(asked(delivery), output.value());
+    public void onReply(BehaviorOutput.Reply output) {
+        endObservation(Result.SUCCESS, null);
+        Object input = currentInput;
+        ReplyTo replyTo = finishCurrentInput();
+        if (input instanceof RequestDelivery delivery && !replyTo.isOneWay()) {
+            replyTo.reply(requestTypeOf(delivery), output.value());
         }
     }
 
     @Override
-    public void reject(Output.Reject output) {
-        unwatch(Result.REJECTED, null);
-        answered().fail(Verdict.REJECTED, output.reason());
+    public void onReject(BehaviorOutput.Reject output) {
+        endObservation(Result.REJECTED, null);
+        finishCurrentInput().fail(ReplyStatus.REJECTED, output.reason());
     }
 
     @Override
-    public void later(Output.Later output) {
-        unwatch(Result.SUCCESS, null);
-        if (message instanceof Delivery delivery) {
-            if (putOff == null) {
-                putOff = new PutOff(behavior);
+    public void onDeferReply(BehaviorOutput.DeferReply output) {
+        endObservation(Result.SUCCESS, null);
+        if (currentInput instanceof RequestDelivery delivery) {
+            if (deferredReplies == null) {
+                deferredReplies = new DeferredReplies(behavior);
             }
-            putOff.add(output.replies(), delivery, asked(delivery));
+            deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
         }
-        answered();
+        finishCurrentInput();
     }
 
     @Override
-    public void fail(Output.Fail output) {
+    public void onFail(BehaviorOutput.Fail output) {
         if (failure != null) { // Only the last failure is logged by the restart.
             LOG.warn("{} failed", activation.label(), failure);
         }
         failure = output.cause();
-        backOff(failure);
-        entities.tallies().failures.increment();
-        unwatch(Result.FAILED, failure);
-        Verdict verdict = failure instanceof UnserializableMessage ? Verdict.UNSERIALIZABLE : Verdict.ENTITY_FAILED;
-        answered().fail(verdict, activation.label() + " failed: " + Refusals.text(failure));
+        backOffFailedInput(failure);
+        entities.counters().failures.increment();
+        endObservation(Result.FAILED, failure);
+        ReplyStatus status =
+                failure instanceof UnserializableMessage ? ReplyStatus.UNSERIALIZABLE : ReplyStatus.ENTITY_FAILED;
+        finishCurrentInput().fail(status, activation.label() + " failed: " + RequestRejector.describeFailure(failure));
     }
 
     @Override
-    public void persist(Output.Persist output) {
-        write();
+    public void onPersist(BehaviorOutput.Persist output) {
+        startWrite();
     }
 
     @Override
-    public void save(Output.Save output) {
-        write();
+    public void onSave(BehaviorOutput.Save output) {
+        startWrite();
     }
 
     @Override
-    public void remember(Output.Remember output) {
-        write();
+    public void onStoreDeliveryState(BehaviorOutput.StoreDeliveryState output) {
+        startWrite();
     }
 
     @Override
-    public void forget(Output.Forget output) {
+    public void onErase(BehaviorOutput.Erase output) {
         storage.erase();
-        activation.forgets();
+        activation.onErasureStarted();
     }
 
     @Override
-    public void schedule(Output.Schedule output) {
-        getOrCreateTimers().arm(new Fired(output.key(), output.request(), null), output.delay());
+    public void onSchedule(BehaviorOutput.Schedule output) {
+        getOrCreateTimers().start(new TimerFired(output.key(), output.request(), null), output.delay());
     }
 
     @Override
-    public void repeat(Output.Repeat output) {
-        getOrCreateTimers().arm(new Fired(output.key(), output.request(), output.period()), output.period());
+    public void onRepeat(BehaviorOutput.Repeat output) {
+        getOrCreateTimers().start(new TimerFired(output.key(), output.request(), output.period()), output.period());
     }
 
     @Override
-    public void cancel(Output.Cancel output) {
+    public void onCancel(BehaviorOutput.Cancel output) {
         if (timers != null) {
             timers.cancel(output.key());
         }
     }
 
     @Override
-    public void pipe(Output.Pipe output) {
-        new NodePipeSink(this, activation, entities, watched.pipes()).open(output);
+    public void onPipe(BehaviorOutput.Pipe output) {
+        new NodePipeSink(this, activation, entities, observation.beginPipe()).start(output);
     }
 
     @Override
-    public void send(Output.Send output) {
+    public void onSend(BehaviorOutput.Send output) {
         output.message().run();
     }
 
@@ -341,61 +348,67 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
         return timers;
     }
 
-    private void backOff(Throwable cause) {
-        if (message instanceof Delivery delivery && delivery.key() instanceof SendKey key) {
+    private void backOffFailedInput(Throwable cause) {
+        if (currentInput instanceof RequestDelivery delivery && delivery.key() instanceof OutboxMessageKey key) {
             activation.recordFailedMessage(key);
         }
         if (relay != null) {
-            relay.backOff(message, cause);
+            relay.backOffFailedInput(currentInput, cause);
         }
     }
 
-    private Class<?> asked(Delivery delivery) {
-        return delivery.request() instanceof Encoded encoded
-                ? entities.hosting().protocol().requestClass(encoded)
+    private Class<?> requestTypeOf(RequestDelivery delivery) {
+        return delivery.request() instanceof EncodedValue encoded
+                ? entities.typeContext().protocol().requestClass(encoded)
                 : delivery.request().getClass();
     }
 
     /** Whoever asked, who is forgotten with that: an idle entity must not hold what it said last. */
-    private ReplyTo answered() {
-        ReplyTo answered = message instanceof Delivery delivery ? delivery.replyTo() : ReplyTo.NOBODY;
-        message = null;
+    private ReplyTo finishCurrentInput() {
+        ReplyTo replyTo = currentInput instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
+        currentInput = null;
         if (relay != null) {
-            relay.keeper().putDown();
+            relay.tracker().clearCurrentInput();
         }
-        return answered;
+        return replyTo;
     }
 
-    private void carryOut(List<Output> outputs) {
+    private void performIfLeaseValid(List<BehaviorOutput> outputs) {
         if (!lease.isValid()) {
             isHandlingStoredWork = false;
-            unwatch(Result.REFUSED, null);
-            entities.refusals().fenced(answered(), activation.label(), "what it did is void");
+            endObservation(Result.REFUSED, null);
+            entities.rejector()
+                    .rejectNoLease(finishCurrentInput(), activation.label(), "the handler's result was discarded");
             throw new EntityFailure(
-                    activation, new IllegalStateException("its node lost its lease while it was at work"));
+                    activation, new IllegalStateException("its node lost its lease while a handler was running"));
         }
-        isHandlingStoredWork = message instanceof Delivery delivery
+        isHandlingStoredWork = currentInput instanceof RequestDelivery delivery
                 ? !delivery.isFromCaller()
-                : message instanceof Reminder || message instanceof MessageRelay.Reaction;
-        perform(outputs);
+                : currentInput instanceof Reminder || currentInput instanceof MessageRelay.SendOutcome;
+        performOutputs(outputs);
     }
 
     /** Encodes first what is to be written, so that nothing has been done when that is not possible. */
-    private void perform(List<Output> outputs) {
+    private void performOutputs(List<BehaviorOutput> outputs) {
         try {
-            write = WriteEncoding.of(
-                    outputs.get(outputs.size() - 1), entities.hosting(), storage, this, watched, isHandlingCaller());
+            encodedWrite = WriteEncoder.encode(
+                    outputs.get(outputs.size() - 1),
+                    entities.typeContext(),
+                    storage,
+                    this,
+                    observation,
+                    isHandlingAskOrTell());
             for (int index = 0; index < outputs.size(); index++) {
-                outputs.get(index).handledBy(this);
+                outputs.get(index).dispatchTo(this);
             }
-        } catch (LedgerKeeper.AnswerFailed failed) {
-            fail(new Output.Fail(failed.failure()));
-        } catch (NotYet reason) {
-            withdraw().awaitRollout(reason, relay);
-        } catch (MustWait wait) {
-            await(wait);
+        } catch (DeliveryTracker.WriteAbortedException failed) {
+            onFail(new BehaviorOutput.Fail(failed.failure()));
+        } catch (ReleaseMismatchException reason) {
+            rollBackForRetry().postponeForRollout(reason, relay);
+        } catch (WriteBlockedException blocked) {
+            postponeBlockedInput(blocked);
         } catch (Throwable thrown) { // Encoding runs user code, and so does starting a pipe.
-            fail(new Output.Fail(thrown));
+            onFail(new BehaviorOutput.Fail(thrown));
         }
         if (failure != null) {
             throw new EntityFailure(activation, failure);
@@ -403,52 +416,52 @@ final class EntityInstance implements Output.Handler, Storage.Instance {
     }
 
     /** Postpones the current input, unless it would then block what it is waiting for. */
-    private void await(MustWait wait) {
-        LedgerKeeper keeper = keeping();
-        if (message instanceof MessageRelay.Reaction reaction) {
+    private void postponeBlockedInput(WriteBlockedException blocked) {
+        DeliveryTracker tracker = getOrCreateTracker();
+        if (currentInput instanceof MessageRelay.SendOutcome sendOutcome) {
             discardEffects();
-            keeper.takes(relaying().defer(reaction));
-            perform(behavior.remember());
-        } else if (wait.isErasure()
-                && message instanceof Delivery
-                && !isHandlingCaller()
-                && keeper.isInErasureCycle()) {
+            tracker.beginDeferredReply(getOrCreateRelay().toDeferredReply(sendOutcome));
+            performOutputs(behavior.storeDeliveryState());
+        } else if (blocked.isErasure()
+                && currentInput instanceof RequestDelivery
+                && !isHandlingAskOrTell()
+                && tracker.isInErasureCycle()) {
             discardEffects();
-            perform(behavior.rejectOnce(activation.label()
+            performOutputs(behavior.rejectIdempotent(activation.label()
                     + " cannot be erased, because its own stored messages are waiting for this erasure"));
         } else {
-            withdraw().awaitMessages(wait, relaying());
+            rollBackForRetry().postponeForPendingMessages(blocked, getOrCreateRelay());
         }
     }
 
     /** Undoes the handling of the current input, so that it can be tried again later. */
-    private InputRetry withdraw() {
+    private InputRetry rollBackForRetry() {
         discardEffects();
-        unwatch(Result.REFUSED, null);
-        Object input = message;
-        answered();
+        endObservation(Result.REFUSED, null);
+        Object input = currentInput;
+        finishCurrentInput();
         return new InputRetry(input, activation, behavior, timers);
     }
 
     private void discardEffects() {
-        behavior.withdraw();
-        if (putOff != null) {
-            putOff.withdraw();
+        behavior.discardPendingWrite();
+        if (deferredReplies != null) {
+            deferredReplies.returnUnsentReplies();
         }
     }
 
-    private void write() {
-        Storage.Write encoded = write;
+    private void startWrite() {
+        EntityStorage.EncodedWrite encoded = encodedWrite;
         if (encoded == null) {
-            throw new AssertionError(activation.label() + " writes what was not encoded");
+            throw new AssertionError(activation.label() + " started a write that was not encoded");
         }
-        write = null;
-        watched.encoded(encoded.bytes());
+        encodedWrite = null;
+        observation.recordWriteSize(encoded.bytes());
         if (relay == null) {
-            encoded.begin().run();
+            encoded.startAction().run();
         } else {
-            relay.reminders().write(encoded.begin());
+            relay.reminders().startWrite(encoded.startAction());
         }
-        activation.writes();
+        activation.onWriteStarted();
     }
 }

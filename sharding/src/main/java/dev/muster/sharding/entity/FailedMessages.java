@@ -1,6 +1,6 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.request.SendKey;
+import dev.muster.sharding.request.OutboxMessageKey;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -17,11 +17,11 @@ final class FailedMessages {
     private static final int MAX_SENDERS = 100_000;
 
     /** The number of each sender's failed message, the oldest failure first. */
-    private final Map<SendKey.Origin, Long> failed = new LinkedHashMap<>();
+    private final Map<OutboxMessageKey.Origin, Long> failed = new LinkedHashMap<>();
 
     private long restartedNanos;
 
-    void add(SendKey key) {
+    void add(OutboxMessageKey key) {
         failed.remove(key.origin());
         failed.put(key.origin(), key.number());
         if (failed.size() > MAX_SENDERS) {
@@ -34,7 +34,7 @@ final class FailedMessages {
     }
 
     /** Returns whether the message may be handled now. */
-    boolean admit(SendKey key, long nowNanos) {
+    boolean admit(OutboxMessageKey key, long nowNanos) {
         Long number = failed.get(key.origin());
         if (number != null && number == key.number() && nowNanos - restartedNanos < QUIET_NANOS) {
             return false;

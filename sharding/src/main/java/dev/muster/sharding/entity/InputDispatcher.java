@@ -1,13 +1,13 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.behavior.Output;
-import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.entity.MessageRelay.Reaction;
-import dev.muster.sharding.entity.RunningTimers.Fired;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.entity.MessageRelay.SendOutcome;
+import dev.muster.sharding.entity.RunningTimers.TimerFired;
 import dev.muster.sharding.observation.TraceContext;
-import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.SettledKey;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.SettlementQueryKey;
 import java.util.List;
 
 /**
@@ -18,26 +18,26 @@ import java.util.List;
  * that runs the instance's activation, and throw {@link EntityFailure} if the entity has to restart.
  */
 final class InputDispatcher {
-    private final Hosting hosting;
-    private final ShardingTallies tallies;
-    private final Admission admission;
+    private final EntityTypeContext typeContext;
+    private final ShardingStats counters;
+    private final RequestAdmission admission;
     private final ReplyRunner replies;
     private final ReminderRunner reminders;
 
-    InputDispatcher(Hosting hosting, ShardingTallies tallies, Refusals refusals) {
-        this.hosting = hosting;
-        this.tallies = tallies;
-        this.admission = new Admission(hosting, tallies, refusals);
-        this.replies = new ReplyRunner(hosting);
-        this.reminders = new ReminderRunner(hosting);
+    InputDispatcher(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
+        this.typeContext = typeContext;
+        this.counters = counters;
+        this.admission = new RequestAdmission(typeContext, counters, rejector);
+        this.replies = new ReplyRunner(typeContext);
+        this.reminders = new ReminderRunner(typeContext);
     }
 
     /** Handles a request or an input that the entity has sent itself, and ignores any other message. */
     void dispatch(EntityInstance instance, Object input) {
-        if (input instanceof Delivery delivery) {
+        if (input instanceof RequestDelivery delivery) {
             onRequest(instance, delivery);
-        } else if (input instanceof Fired fired) {
-            onTimer(instance, fired);
+        } else if (input instanceof TimerFired timerFired) {
+            onTimer(instance, timerFired);
         } else if (input instanceof Piped piped) {
             onPipeResult(instance, piped);
         } else {
@@ -46,9 +46,9 @@ final class InputDispatcher {
     }
 
     /** Sends the pending messages and fires a due reminder. Requires a node lease. */
-    void wake(EntityInstance instance) {
-        MessageRelay relay = instance.relaying();
-        relay.send();
+    void onWakeup(EntityInstance instance) {
+        MessageRelay relay = instance.getOrCreateRelay();
+        relay.sendPending();
         reminders.fireNext(instance, relay);
     }
 
@@ -57,74 +57,76 @@ final class InputDispatcher {
      * if it cannot be stored now.
      */
     boolean storeDeliveryProgress(EntityInstance instance) {
-        MessageRelay relay = instance.relay();
+        MessageRelay relay = instance.relayIfPresent();
         if (relay == null
                 || !relay.hasUnstoredProgress()
-                || !instance.mayAct()
-                || !hosting.abilities().includeMessages()) {
+                || !instance.hasLease()
+                || !typeContext.features().supportsOutboxAndReminders()) {
             return false;
         }
-        instance.react(relay, instance.behavior().remember());
+        instance.performInternalInput(relay, instance.behavior().storeDeliveryState());
         return instance.activation().isWriting();
     }
 
-    private void onRequest(EntityInstance instance, Delivery delivery) {
+    private void onRequest(EntityInstance instance, RequestDelivery delivery) {
         Object request = admission.admit(delivery, instance);
         if (request == null) {
-            if (delivery.key() instanceof SettledKey) {
+            if (delivery.key() instanceof SettlementQueryKey) {
                 storeDeliveryProgress(instance); // The receiver may be waiting to be erased, and will ask again.
             }
             return;
         }
-        if (delivery.key() instanceof SendKey key
-                && !admission.admitMessage(delivery, key, instance.activation(), instance.keeping())) {
+        if (delivery.key() instanceof OutboxMessageKey key
+                && !admission.admitOutboxMessage(delivery, key, instance.activation(), instance.getOrCreateTracker())) {
             return;
         }
         instance.handleRequest(delivery, request);
     }
 
-    private static void onTimer(EntityInstance instance, Fired fired) {
-        RunningTimers timers = instance.timers();
-        if (timers == null || !timers.isArmed(fired)) {
+    private static void onTimer(EntityInstance instance, TimerFired timerFired) {
+        RunningTimers timers = instance.timersIfPresent();
+        if (timers == null || !timers.isCurrent(timerFired)) {
             return;
         }
-        if (!instance.mayAct()) {
-            timers.arm(fired, InputRetry.NO_LEASE_DELAY);
+        if (!instance.hasLease()) {
+            timers.start(timerFired, InputRetry.NO_LEASE_DELAY);
             return;
         }
-        timers.rearmOrRemove(fired);
-        Object request = fired.request();
-        List<Output> outputs = instance.decide(
+        timers.rescheduleOrRemove(timerFired);
+        Object request = timerFired.request();
+        List<BehaviorOutput> outputs = instance.observeHandler(
                 request.getClass(), TraceContext.NONE, () -> instance.behavior().receive(request));
-        instance.react(fired, outputs);
+        instance.performInternalInput(timerFired, outputs);
     }
 
     private void onPipeResult(EntityInstance instance, Piped piped) {
         // A pipe that was started before an erasure must not reach the new entity with the same ID.
-        if (piped.from().isForgotten()) {
-            tallies.undelivered.increment();
-        } else if (instance.mayAct()) {
-            List<Output> outputs = instance.decide(
+        if (piped.startedBy().isErased()) {
+            counters.undeliveredRequests.increment();
+        } else if (instance.hasLease()) {
+            List<BehaviorOutput> outputs = instance.observeHandler(
                     Piped.class, piped.trace(), () -> instance.behavior().receivePiped(piped.request()));
-            instance.react(piped, outputs);
+            instance.performInternalInput(piped, outputs);
         } else {
-            instance.activation().later(InputRetry.NO_LEASE_DELAY, piped);
+            instance.activation().tellAfter(InputRetry.NO_LEASE_DELAY, piped);
         }
     }
 
     private void onRelayInput(EntityInstance instance, Object input) {
-        MessageRelay relay = instance.relay();
+        MessageRelay relay = instance.relayIfPresent();
         if (relay == null) {
             return;
         }
-        if (!instance.mayAct()) {
-            instance.activation().later(InputRetry.NO_LEASE_DELAY, input);
-        } else if (input instanceof Reaction reaction) {
-            replies.onOutcome(instance, relay, reaction);
-        } else if (input instanceof MessageRelay.Assurance assurance) {
-            relay.takes(assurance);
-        } else if (input instanceof MessageRelay.Look look && relay.looks(look) && !storeDeliveryProgress(instance)) {
-            relay.send();
+        if (!instance.hasLease()) {
+            instance.activation().tellAfter(InputRetry.NO_LEASE_DELAY, input);
+        } else if (input instanceof SendOutcome outcome) {
+            replies.onOutcome(instance, relay, outcome);
+        } else if (input instanceof MessageRelay.SettlementResult result) {
+            relay.onSettlementResult(result);
+        } else if (input instanceof MessageRelay.Tick tick
+                && relay.acceptTick(tick)
+                && !storeDeliveryProgress(instance)) {
+            relay.sendPending();
         }
     }
 }

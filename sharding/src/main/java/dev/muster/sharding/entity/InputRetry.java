@@ -1,13 +1,13 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.MustWait;
-import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
+import dev.muster.sharding.behavior.WriteBlockedException;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.delivery.Outbox;
-import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +43,9 @@ final class InputRetry {
      *
      * @param relay not null if the input is a reminder
      */
-    void awaitRollout(NotYet reason, @Nullable MessageRelay relay) {
-        if (input instanceof Delivery delivery) {
-            Refusals.notYet(delivery, reason);
+    void postponeForRollout(ReleaseMismatchException reason, @Nullable MessageRelay relay) {
+        if (input instanceof RequestDelivery delivery) {
+            RequestRejector.rejectUntilRolloutEnds(delivery, reason);
         } else if (input instanceof Reminder reminder) {
             Objects.requireNonNull(relay).reminders().postpone(reminder, LONG_DELAY);
         } else {
@@ -54,38 +54,38 @@ final class InputRetry {
     }
 
     /** Postpones an input whose write has to wait for stored messages. */
-    void awaitMessages(MustWait wait, MessageRelay relay) {
-        if (input instanceof Delivery delivery && delivery.isFromCaller()) {
-            activation.holdBack(delivery, wait);
-        } else if (input instanceof Delivery message) {
+    void postponeForPendingMessages(WriteBlockedException blocked, MessageRelay relay) {
+        if (input instanceof RequestDelivery delivery && delivery.isFromCaller()) {
+            activation.blockInBacklog(delivery, blocked);
+        } else if (input instanceof RequestDelivery message) {
             // Its sender retries, and sends nothing else to this entity until then.
-            String text = message.label() + " cannot do this yet: " + wait.getMessage();
-            Outbox outbox = relay.keeper().outbox();
-            if (wait.isErasure() && outbox != null && outbox.unanswered() > 0 && !isFromSelf(message, outbox)) {
-                message.replyTo().fail(Verdict.OVERLOADED, text + outbox.erasureProbes());
+            String text = message.label() + " cannot do this yet: " + blocked.getMessage();
+            Outbox outbox = relay.tracker().outbox();
+            if (blocked.isErasure() && outbox != null && outbox.unansweredCount() > 0 && !isFromSelf(message, outbox)) {
+                message.replyTo().fail(ReplyStatus.OVERLOADED, text + outbox.erasureProbes());
             } else {
-                message.replyTo().notYet(message, text);
+                message.replyTo().requestRetry(message, text);
             }
         } else if (input instanceof Reminder reminder) {
-            relay.reminders().block(reminder, wait);
+            relay.reminders().block(reminder, blocked);
         } else {
             retryAfter(BLOCKED_DELAY);
         }
-        relay.workToward(wait);
+        relay.startUnblocking(blocked);
     }
 
-    private static boolean isFromSelf(Delivery message, Outbox outbox) {
-        return message.key() instanceof SendKey key && key.origin().life() == outbox.life();
+    private static boolean isFromSelf(RequestDelivery message, Outbox outbox) {
+        return message.key() instanceof OutboxMessageKey key && key.origin().generation() == outbox.generationId();
     }
 
     private void retryAfter(Duration delay) {
-        if (input instanceof RunningTimers.Fired fired && fired.period() == null) {
-            Objects.requireNonNull(timers).arm(fired, delay);
+        if (input instanceof RunningTimers.TimerFired timerFired && timerFired.period() == null) {
+            Objects.requireNonNull(timers).start(timerFired, delay);
         } else if (input instanceof Piped) {
-            behavior.awaitPipe();
-            activation.later(delay, input);
-        } else if (input instanceof MessageRelay.Reaction) {
-            activation.later(delay, input);
+            behavior.markPipePendingAgain();
+            activation.tellAfter(delay, input);
+        } else if (input instanceof MessageRelay.SendOutcome) {
+            activation.tellAfter(delay, input);
         }
     }
 }

@@ -2,10 +2,10 @@ package dev.muster.sharding.entity;
 
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.codec.ShardingTallies;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.observation.EntityTypeObserver;
 import dev.muster.sharding.observation.Observers;
-import dev.muster.sharding.observation.TypeObserver;
-import dev.muster.sharding.storage.Storage;
+import dev.muster.sharding.storage.EntityStorage;
 import dev.muster.sharding.storage.TypeStorage;
 import dev.muster.sharding.threads.BlockingCalls;
 import dev.muster.sharding.threads.EntityThreads;
@@ -24,51 +24,52 @@ import scala.concurrent.ExecutionContext;
 /** The entities of one type that live on this node: who has to make room, who has failed of late, and what all of them use. Thread safe. */
 public final class LocalEntities {
     private static final Logger LOG = OneLineLogger.of(LocalEntities.class);
-    private static final int MOST_WAITING = 100_000;
+    private static final int DEFAULT_MAX_QUEUED_REQUESTS = 100_000;
     /** So many entities may come into memory at a time because something is due. When they are done, others follow. */
-    private static final int MOST_WOKEN = 64;
+    private static final int MAX_CONCURRENT_WAKEUPS = 64;
 
     private final ActorSystem system;
     private final Executor executor;
     private final ExecutionContext entityDispatcher;
     private final BlockingCalls blockingCalls;
-    private final Hosting hosting;
+    private final EntityTypeContext typeContext;
     private final TypeStorage storage;
     private final NodeLease lease;
-    private final String node;
-    private final TypeObserver observer;
-    private final ShardingTallies tallies;
-    private final int mostWaiting;
-    private final Backoffs backoffs;
-    private final Refusals refusals;
-    private final InputDispatcher inputs;
-    private final Passivation<Activation> passivation;
-    private final Semaphore wakes = new Semaphore(MOST_WOKEN);
-    private final Set<ShardHost> leaving = ConcurrentHashMap.newKeySet();
+    private final String nodeAddress;
+    private final EntityTypeObserver observer;
+    private final ShardingStats counters;
+    private final int maxQueuedRequests;
+    private final RestartTracker restartTracker;
+    private final RequestRejector rejector;
+    private final InputDispatcher inputDispatcher;
+    private final PassivationPolicy<Activation> passivation;
+    private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
+    private final Set<ShardHost> stoppingShards = ConcurrentHashMap.newKeySet();
     private volatile long coarseNanos = System.nanoTime();
 
-    public LocalEntities(ActorSystem system, Hosting hosting, NodeLease lease, String node) {
-        this.node = node;
-        this.observer = Observers.of(system).ofType(hosting.typeName());
+    public LocalEntities(ActorSystem system, EntityTypeContext typeContext, NodeLease lease, String nodeAddress) {
+        this.nodeAddress = nodeAddress;
+        this.observer = Observers.of(system).forEntityType(typeContext.typeName());
         this.system = system;
         EntityThreads threads = EntityThreads.of(system);
         this.executor = threads.executor();
         this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
-        this.blockingCalls = threads.blockingCalls(hosting.typeName());
-        this.hosting = hosting;
-        this.storage = hosting.storage();
+        this.blockingCalls = threads.blockingCalls(typeContext.typeName());
+        this.typeContext = typeContext;
+        this.storage = typeContext.createStorage();
         this.lease = lease;
-        this.tallies = ShardingTallies.of(system);
-        this.mostWaiting = Math.max(MOST_WAITING, hosting.settings().heldMessages());
-        this.backoffs = new Backoffs(hosting.settings().restartBackoff());
-        this.refusals = new Refusals(tallies, backoffs);
-        this.inputs = new InputDispatcher(hosting, tallies, refusals);
-        this.passivation = new Passivation<>(PassivationLimits.of(hosting.settings()), coarseNanos);
+        this.counters = ShardingStats.of(system);
+        this.maxQueuedRequests =
+                Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
+        this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
+        this.rejector = new RequestRejector(counters, restartTracker);
+        this.inputDispatcher = new InputDispatcher(typeContext, counters, rejector);
+        this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 
     /** What they share. */
-    Hosting hosting() {
-        return hosting;
+    EntityTypeContext typeContext() {
+        return typeContext;
     }
 
     /** Whether this node may act for entities. */
@@ -77,22 +78,22 @@ public final class LocalEntities {
     }
 
     /** The address of this node. */
-    String node() {
-        return node;
+    String nodeAddress() {
+        return nodeAddress;
     }
 
     /** Who times and traces what they do. */
-    public TypeObserver observer() {
+    public EntityTypeObserver observer() {
         return observer;
     }
 
     /** What this node has counted. */
-    ShardingTallies tallies() {
-        return tallies;
+    ShardingStats counters() {
+        return counters;
     }
 
     /** Where an entity keeps what it decides to keep. */
-    Storage storageFor(Activation activation, ActorRef ownerActor) {
+    EntityStorage openStorage(Activation activation, ActorRef ownerActor) {
         return storage.open(activation, ownerActor, system);
     }
 
@@ -105,36 +106,36 @@ public final class LocalEntities {
     }
 
     /** Does something after a while. */
-    Cancellable later(Duration delay, Runnable what) {
-        return system.scheduler().scheduleOnce(delay, what, entityDispatcher);
+    Cancellable scheduleOnce(Duration delay, Runnable task) {
+        return system.scheduler().scheduleOnce(delay, task, entityDispatcher);
     }
 
     /** Which entities have failed of late. */
-    Backoffs backoffs() {
-        return backoffs;
+    RestartTracker restartTracker() {
+        return restartTracker;
     }
 
     /** How many may be woken at a time. */
-    Semaphore wakes() {
-        return wakes;
+    Semaphore wakeupPermits() {
+        return wakeupPermits;
     }
 
-    Refusals refusals() {
-        return refusals;
+    RequestRejector rejector() {
+        return rejector;
     }
 
-    InputDispatcher inputs() {
-        return inputs;
+    InputDispatcher inputDispatcher() {
+        return inputDispatcher;
     }
 
     /** The entities of a shard have been told to leave memory. */
-    void leaving(ShardHost host) {
-        leaving.add(host);
+    void onShardStopping(ShardHost host) {
+        stoppingShards.add(host);
     }
 
     /** How many messages may wait for one entity: no fewer than may wait on one node for its owner. */
-    int mostWaiting() {
-        return mostWaiting;
+    int maxQueuedRequests() {
+        return maxQueuedRequests;
     }
 
     /** About now: the time of the last sweep. */
@@ -150,19 +151,20 @@ public final class LocalEntities {
         synchronized (passivation) {
             idle = passivation.sweep(lastTickNanos);
         }
-        idle.forEach(activation -> activation.tell(LifecycleCommand.MAKE_ROOM));
-        nameLateOnes(nowNanos);
+        idle.forEach(activation -> activation.tell(LifecycleCommand.EVICT));
+        warnAboutSlowShardStops(nowNanos);
     }
 
     /** Says once which entities have been told to leave and have not in time: their handlers may block. */
-    private void nameLateOnes(long nowNanos) {
-        Duration deadline = hosting.settings().stopDeadline();
-        leaving.removeIf(host -> {
-            boolean isLate = host.leavingNanos(nowNanos) >= deadline.toNanos();
+    private void warnAboutSlowShardStops(long nowNanos) {
+        Duration deadline = typeContext.settings().stopDeadline();
+        stoppingShards.removeIf(host -> {
+            boolean isLate = host.stoppingForNanos(nowNanos) >= deadline.toNanos();
             if (isLate) {
                 LOG.warn(
-                        "{} have not stopped within [{}] ms; their handlers may block, and their shard cannot move before",
-                        host.labels(),
+                        "{} have not stopped within [{}] ms; their handlers may be blocked, and "
+                                + "their shard cannot move until they stop",
+                        host.activeEntityLabels(),
                         deadline.toMillis());
             }
             return isLate || host.activations().isEmpty();
@@ -170,30 +172,30 @@ public final class LocalEntities {
     }
 
     /** An entity has come into memory; who has to make room for it is asked to leave. */
-    EvictionEntry<Activation> arrived(Activation activation) {
-        tallies.entities.increment();
+    EvictionEntry<Activation> onActivated(Activation activation) {
+        counters.activeEntities.increment();
         EvictionEntry<Activation> entry;
-        List<Activation> supernumerary;
+        List<Activation> evicted;
         synchronized (passivation) {
-            entry = passivation.arrived(activation);
-            supernumerary = passivation.relieve(System.nanoTime());
+            entry = passivation.add(activation);
+            evicted = passivation.evictOverCapacity(System.nanoTime());
         }
-        supernumerary.forEach(other -> other.tell(LifecycleCommand.MAKE_ROOM));
+        evicted.forEach(other -> other.tell(LifecycleCommand.EVICT));
         return entry;
     }
 
     /** Whether an entity that was asked to make room may stay after all, because it has become busy. */
-    boolean takesBack(EvictionEntry<Activation> entry) {
+    boolean tryCancelEviction(EvictionEntry<Activation> entry) {
         synchronized (passivation) {
-            return passivation.takesBack(entry, coarseNanos);
+            return passivation.tryCancelEviction(entry, coarseNanos);
         }
     }
 
     /** An entity has left memory. */
-    void left(EvictionEntry<Activation> entry) {
-        tallies.entities.decrement();
+    void onDeactivated(EvictionEntry<Activation> entry) {
+        counters.activeEntities.decrement();
         synchronized (passivation) {
-            passivation.left(entry);
+            passivation.remove(entry);
         }
     }
 }

@@ -18,28 +18,28 @@ import org.jspecify.annotations.Nullable;
  * closed, or there is a message, and it stays.
  */
 class Mailbox {
-    private static final Link RESTING = new Link("resting");
-    private static final Link CLOSED = new Link("closed");
-    private static final VarHandle NEWEST = newest();
+    private static final MessageNode IDLE = new MessageNode("idle");
+    private static final MessageNode CLOSED = new MessageNode("closed");
+    private static final VarHandle HEAD = findHeadHandle();
 
-    private volatile @Nullable Link newest = RESTING;
+    private volatile @Nullable MessageNode head = IDLE;
 
     /** What became of a message that was put. */
-    enum Put {
+    enum EnqueueResult {
         /** It is in, and nobody runs the owner: whoever put it must see to that. */
-        FIRST,
+        NEEDS_SCHEDULING,
         /** It is in, and the owner will come to it. */
-        BEHIND,
+        ALREADY_SCHEDULED,
         /** It is not in, and never will be. */
         CLOSED
     }
 
-    /** A message, and after {@link #take} the one that came next. */
-    static final class Link {
+    /** A message, and after {@link #drain} the one that came next. */
+    static final class MessageNode {
         private final Object message;
-        private @Nullable Link next;
+        private @Nullable MessageNode next;
 
-        private Link(Object message) {
+        private MessageNode(Object message) {
             this.message = message;
         }
 
@@ -48,37 +48,37 @@ class Mailbox {
         }
 
         @Nullable
-        Link next() {
+        MessageNode next() {
             return next;
         }
     }
 
     /** Puts a message in, from any thread. */
-    final Put put(Object message) {
-        Link link = new Link(message);
+    final EnqueueResult enqueue(Object message) {
+        MessageNode node = new MessageNode(message);
         while (true) {
-            Link before = newest;
-            if (before == CLOSED) {
-                return Put.CLOSED;
+            MessageNode previous = head;
+            if (previous == CLOSED) {
+                return EnqueueResult.CLOSED;
             }
-            link.next = before == RESTING ? null : before;
-            if (NEWEST.compareAndSet(this, before, link)) {
-                return before == RESTING ? Put.FIRST : Put.BEHIND;
+            node.next = previous == IDLE ? null : previous;
+            if (HEAD.compareAndSet(this, previous, node)) {
+                return previous == IDLE ? EnqueueResult.NEEDS_SCHEDULING : EnqueueResult.ALREADY_SCHEDULED;
             }
         }
     }
 
     /** Whether it is empty and nobody runs the owner. For any thread, which may be told what was so a moment ago. */
-    final boolean isResting() {
-        return newest == RESTING;
+    final boolean isIdle() {
+        return head == IDLE;
     }
 
     /** For the owner while it runs: takes out all there is, the earliest message first; null when there is none. */
-    final @Nullable Link take() {
-        Link latest = newest == null ? null : (Link) NEWEST.getAndSet(this, null);
-        Link first = null;
+    final @Nullable MessageNode drain() {
+        MessageNode latest = head == null ? null : (MessageNode) HEAD.getAndSet(this, null);
+        MessageNode first = null;
         while (latest != null) {
-            Link earlier = latest.next;
+            MessageNode earlier = latest.next;
             latest.next = first;
             first = latest;
             latest = earlier;
@@ -87,20 +87,20 @@ class Mailbox {
     }
 
     /** For the owner when it has taken all: goes to rest, unless a message has come. After that another thread may run it. */
-    final boolean rest() {
-        return NEWEST.compareAndSet(this, null, RESTING);
+    final boolean trySetIdle() {
+        return HEAD.compareAndSet(this, null, IDLE);
     }
 
     /** For the owner when it has taken all: takes no message ever again, unless one has come. */
-    final boolean close() {
-        return NEWEST.compareAndSet(this, null, CLOSED);
+    final boolean tryClose() {
+        return HEAD.compareAndSet(this, null, CLOSED);
     }
 
-    private static VarHandle newest() {
+    private static VarHandle findHeadHandle() {
         try {
-            return MethodHandles.lookup().findVarHandle(Mailbox.class, "newest", Link.class);
+            return MethodHandles.lookup().findVarHandle(Mailbox.class, "head", MessageNode.class);
         } catch (ReflectiveOperationException impossible) {
-            throw new LinkageError("a mailbox lacks its own field", impossible);
+            throw new LinkageError("Failed to look up the field Mailbox.head", impossible);
         }
     }
 }

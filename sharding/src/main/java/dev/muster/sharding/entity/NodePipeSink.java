@@ -1,10 +1,10 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.behavior.BehaviorOutput;
 import dev.muster.sharding.behavior.PipeSink;
-import dev.muster.sharding.observation.Activity;
 import dev.muster.sharding.observation.EntityMdc;
-import dev.muster.sharding.observation.Step.Result;
+import dev.muster.sharding.observation.EntityStep.Result;
+import dev.muster.sharding.observation.ObservedActivity;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +18,9 @@ record NodePipeSink(
         EntityInstance instance,
         Activation activation,
         LocalEntities entities,
-        @Nullable Activity span) implements PipeSink {
+        @Nullable ObservedActivity span) implements PipeSink {
 
-    void open(Output.Pipe pipe) {
+    void start(BehaviorOutput.Pipe pipe) {
         runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
     }
 
@@ -29,8 +29,8 @@ record NodePipeSink(
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
-        if (!activation.tell(new Piped(instance, request, Activity.contextOf(span)))) {
-            entities.tallies().undelivered.increment();
+        if (!activation.tell(new Piped(instance, request, ObservedActivity.traceContextOf(span)))) {
+            entities.counters().undeliveredRequests.increment();
         }
     }
 
@@ -41,7 +41,7 @@ record NodePipeSink(
             try {
                 runInSpan(work);
             } finally {
-                mdc.leave();
+                mdc.exit();
             }
         });
     }
@@ -52,7 +52,7 @@ record NodePipeSink(
     }
 
     private void runInSpan(Runnable work) {
-        Watched.of(span).run(() -> {
+        ActiveObservation.of(span).runInScope(() -> {
             work.run();
             return work;
         });

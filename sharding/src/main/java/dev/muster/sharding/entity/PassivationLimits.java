@@ -18,9 +18,10 @@ public record PassivationLimits(long idleNanos, int capacity, EvictionOrder orde
     /** What the settings of an entity type ask for. Entities that are remembered live by their timers, so none has to leave. */
     public static PassivationLimits of(EntitySettings settings) {
         PassivationSettings passivation = settings.passivation();
-        long after = passivation.after().toNanos();
+        long idleTimeoutNanos = passivation.after().toNanos();
         return settings.remember() == Remember.ENTITIES
-                ? new PassivationLimits(Long.MAX_VALUE, Integer.MAX_VALUE, passivation.order(), after / 4)
-                : new PassivationLimits(after, passivation.capacity(), passivation.order(), after / 4);
+                ? new PassivationLimits(Long.MAX_VALUE, Integer.MAX_VALUE, passivation.order(), idleTimeoutNanos / 4)
+                : new PassivationLimits(
+                        idleTimeoutNanos, passivation.capacity(), passivation.order(), idleTimeoutNanos / 4);
     }
 }

@@ -3,4 +3,4 @@ package dev.muster.sharding.entity;
 import java.util.function.Supplier;
 
 /** A pipe's request, the instance that began the pipe, and its trace context. */
-record Piped(EntityInstance from, Supplier<Object> request, String trace) {}
+record Piped(EntityInstance startedBy, Supplier<Object> request, String trace) {}

@@ -1,11 +1,11 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.codec.Rollout;
-import dev.muster.sharding.delivery.LedgerEntry;
-import dev.muster.sharding.delivery.LedgerPart;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.RolloutGuard;
+import dev.muster.sharding.delivery.DeliveryEntry;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,18 +16,18 @@ final class ReleaseGate {
     /**
      * Checks the messages and reminders that a handler created. Those that are only stored again were checked before.
      *
-     * @throws NotYet when the write has to wait until the rollout is over
+     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
      */
-    static void checkRequests(Hosting hosting, List<LedgerEntry> requested) {
-        Rollout rollout = hosting.rollout();
+    static void checkRequests(EntityTypeContext typeContext, List<DeliveryEntry> requested) {
+        RolloutGuard rollout = typeContext.rollout();
         if (!rollout.hasOtherReleases()) {
             return;
         }
-        String type = hosting.typeName();
-        for (LedgerEntry entry : requested) {
-            if (entry instanceof LedgerEntry.Outgoing message) {
+        String type = typeContext.typeName();
+        for (DeliveryEntry entry : requested) {
+            if (entry instanceof DeliveryEntry.OutgoingMessage message) {
                 rollout.requireReadableRequest(type, message.to().type(), message.message());
-            } else if (entry instanceof LedgerEntry.Reminder reminder) {
+            } else if (entry instanceof DeliveryEntry.Reminder reminder) {
                 rollout.requireReadableRequest(type, type, reminder.request());
             }
         }
@@ -36,23 +36,23 @@ final class ReleaseGate {
     /**
      * Checks the reply among the new ledger entries of a write.
      *
-     * @param repliesTo the class of the request whose reply is stored; null if none is
-     * @throws NotYet when the write has to wait until the rollout is over
+     * @param requestType the class of the request whose reply is stored; null if none is
+     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
      */
-    static void checkReply(Hosting hosting, LedgerPart written, @Nullable Class<?> repliesTo) {
-        if (repliesTo != null && hosting.rollout().hasOtherReleases()) {
-            written.answers().forEach(answered -> checkReply(hosting, repliesTo, answered.answer()));
-            for (LedgerEntry entry : written.entries()) {
-                if (entry instanceof LedgerEntry.Incoming incoming) {
-                    checkReply(hosting, repliesTo, incoming.answer());
+    static void checkReply(EntityTypeContext typeContext, DeliveryRecord changes, @Nullable Class<?> requestType) {
+        if (requestType != null && typeContext.rollout().hasOtherReleases()) {
+            changes.replies().forEach(storedReply -> checkReply(typeContext, requestType, storedReply.answer()));
+            for (DeliveryEntry entry : changes.entries()) {
+                if (entry instanceof DeliveryEntry.HandledMessage handled) {
+                    checkReply(typeContext, requestType, handled.answer());
                 }
             }
         }
     }
 
-    private static void checkReply(Hosting hosting, Class<?> request, Answer answer) {
-        if (answer.verdict() == Verdict.SUCCESS) {
-            hosting.rollout().requireReadableReply(hosting.protocol(), request, answer.value());
+    private static void checkReply(EntityTypeContext typeContext, Class<?> request, EncodedReply answer) {
+        if (answer.status() == ReplyStatus.SUCCESS) {
+            typeContext.rollout().requireReadableReply(typeContext.protocol(), request, answer.value());
         }
     }
 }

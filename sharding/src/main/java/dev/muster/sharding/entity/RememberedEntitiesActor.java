@@ -1,8 +1,8 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.sharding.storage.Storage;
-import dev.muster.sharding.storage.Storage.Report;
-import dev.muster.sharding.storage.Storage.Result;
+import dev.muster.sharding.storage.EntityStorage;
+import dev.muster.sharding.storage.EntityStorage.Report;
+import dev.muster.sharding.storage.EntityStorage.Result;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -32,23 +32,23 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
 
     private final String typeName;
     private final int shard;
-    private final Set<String> present = new TreeSet<>();
+    private final Set<String> entityIds = new TreeSet<>();
     /** Those to be erased, by the number of the event that took them off the list: they wait until no event or snapshot up to it is left. */
-    private final SortedMap<Long, Activation> forgotten = new TreeMap<>();
+    private final SortedMap<Long, Activation> pendingErasures = new TreeMap<>();
 
-    private int sinceSnapshot;
+    private int eventsSinceSnapshot;
 
-    /** An entity comes into memory; it gets a report from {@code Storage.NONE} when it is on the list, or could not be added. */
-    public record Enter(Activation entity) implements NoSerializationVerificationNeeded {}
+    /** An entity comes into memory; it gets a report from {@code EntityStorage.NONE} when it is on the list, or could not be added. */
+    public record Add(Activation entity) implements NoSerializationVerificationNeeded {}
 
     /** An entity has left memory, and is not to come back by itself. */
-    public record Leave(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
+    public record Remove(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    /** An entity is erased; it gets a report from {@code Storage.NONE} when its id is not stored here any more, or could not be deleted. */
-    public record Forget(Activation entity) implements NoSerializationVerificationNeeded {}
+    /** An entity is erased; it gets a report from {@code EntityStorage.NONE} when its id is not stored here any more, or could not be deleted. */
+    public record Erase(Activation entity) implements NoSerializationVerificationNeeded {}
 
     /** To the owner actor: these were in memory. */
-    public record Known(List<String> entityIds) implements NoSerializationVerificationNeeded {}
+    public record Recovered(List<String> entityIds) implements NoSerializationVerificationNeeded {}
 
     private RememberedEntitiesActor(String typeName, int shard) {
         this.typeName = typeName;
@@ -77,99 +77,100 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
                 .match(RememberedEntities.class, this::recover)
                 .match(
                         RecoveryCompleted.class,
-                        completed -> getContext().getParent().tell(new Known(List.copyOf(present)), getSelf()))
+                        completed -> getContext().getParent().tell(new Recovered(List.copyOf(entityIds)), getSelf()))
                 .build();
     }
 
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(Enter.class, this::enter)
-                .match(Leave.class, leave -> leave(leave.entityId(), this::written))
-                .match(Forget.class, this::forget)
+                .match(Add.class, this::onAdd)
+                .match(Remove.class, remove -> persistRemoval(remove.entityId(), this::snapshotIfDue))
+                .match(Erase.class, this::onErase)
                 // What a snapshot contains is of no more use. If something fails, the next snapshot tries again.
                 .match(
                         SaveSnapshotSuccess.class,
                         saved -> deleteMessages(saved.metadata().sequenceNr()))
                 .match(
                         SaveSnapshotFailure.class,
-                        failed -> answer(failed.metadata().sequenceNr(), Result.FAILED, failed.cause()))
-                .match(DeleteMessagesSuccess.class, deleted -> deleteSnapshots(before(deleted.toSequenceNr())))
+                        failed -> completeErasuresUpTo(failed.metadata().sequenceNr(), Result.FAILED, failed.cause()))
+                .match(DeleteMessagesSuccess.class, deleted -> deleteSnapshots(snapshotsBefore(deleted.toSequenceNr())))
                 .match(
                         DeleteMessagesFailure.class,
-                        failed -> answer(failed.toSequenceNr(), Result.FAILED, failed.cause()))
+                        failed -> completeErasuresUpTo(failed.toSequenceNr(), Result.FAILED, failed.cause()))
                 .match(
                         DeleteSnapshotsSuccess.class,
-                        deleted -> answer(deleted.criteria().maxSequenceNr() + 1, Result.DONE, null))
+                        deleted -> completeErasuresUpTo(deleted.criteria().maxSequenceNr() + 1, Result.SUCCEEDED, null))
                 .match(
                         DeleteSnapshotsFailure.class,
-                        failed -> answer(failed.criteria().maxSequenceNr() + 1, Result.FAILED, failed.cause()))
+                        failed -> completeErasuresUpTo(
+                                failed.criteria().maxSequenceNr() + 1, Result.FAILED, failed.cause()))
                 .build();
     }
 
     /** Tells an entity that the list cannot be changed now. */
-    public static void refuse(Activation entity) {
-        answer(
+    public static void reportUnavailable(Activation entity) {
+        reportResult(
                 entity,
                 Result.FAILED,
                 new IllegalStateException("the list of remembered entities could not be written"));
     }
 
-    private static void answer(Activation entity, Result result, @Nullable Throwable cause) {
-        entity.tell(new Report(Storage.NONE, result, cause));
+    private static void reportResult(Activation entity, Result result, @Nullable Throwable cause) {
+        entity.tell(new Report(EntityStorage.NONE, result, cause));
     }
 
     /** Answers those that wait for what is stored up to a number. */
-    private void answer(long sequenceNr, Result result, @Nullable Throwable cause) {
-        SortedMap<Long, Activation> answered = forgotten.headMap(sequenceNr + 1);
-        answered.values().forEach(entity -> answer(entity, result, cause));
-        answered.clear();
+    private void completeErasuresUpTo(long sequenceNr, Result result, @Nullable Throwable cause) {
+        SortedMap<Long, Activation> completed = pendingErasures.headMap(sequenceNr + 1);
+        completed.values().forEach(entity -> reportResult(entity, result, cause));
+        completed.clear();
     }
 
-    private static SnapshotSelectionCriteria before(long sequenceNr) {
+    private static SnapshotSelectionCriteria snapshotsBefore(long sequenceNr) {
         return SnapshotSelectionCriteria.create(sequenceNr - 1, Long.MAX_VALUE);
     }
 
-    private void enter(Enter enter) {
-        String entityId = enter.entity().entityId();
-        if (present.add(entityId)) {
+    private void onAdd(Add add) {
+        String entityId = add.entity().entityId();
+        if (entityIds.add(entityId)) {
             persistAsync(new RememberedEntities(typeName, List.of(entityId), List.of()), stored -> {
-                written();
-                answer(enter.entity(), Result.DONE, null);
+                snapshotIfDue();
+                reportResult(add.entity(), Result.SUCCEEDED, null);
             });
         } else {
-            answer(enter.entity(), Result.DONE, null);
+            reportResult(add.entity(), Result.SUCCEEDED, null);
         }
     }
 
-    private void leave(String entityId, Runnable thereafter) {
-        present.remove(entityId);
-        persistAsync(new RememberedEntities(typeName, List.of(), List.of(entityId)), stored -> thereafter.run());
+    private void persistRemoval(String entityId, Runnable afterPersist) {
+        entityIds.remove(entityId);
+        persistAsync(new RememberedEntities(typeName, List.of(), List.of(entityId)), stored -> afterPersist.run());
     }
 
-    private void forget(Forget forget) {
-        leave(forget.entity().entityId(), () -> {
-            forgotten.put(lastSequenceNr(), forget.entity());
-            save();
+    private void onErase(Erase erase) {
+        persistRemoval(erase.entity().entityId(), () -> {
+            pendingErasures.put(lastSequenceNr(), erase.entity());
+            takeSnapshot();
         });
     }
 
     /** The snapshot may be ahead of what is written: replaying that once more changes nothing. */
-    private void written() {
-        sinceSnapshot++;
-        if (sinceSnapshot >= SNAPSHOT_EVERY) {
-            save();
+    private void snapshotIfDue() {
+        eventsSinceSnapshot++;
+        if (eventsSinceSnapshot >= SNAPSHOT_EVERY) {
+            takeSnapshot();
         }
     }
 
-    private void save() {
-        sinceSnapshot = 0;
-        saveSnapshot(new RememberedEntities(typeName, List.copyOf(present), List.of()));
+    private void takeSnapshot() {
+        eventsSinceSnapshot = 0;
+        saveSnapshot(new RememberedEntities(typeName, List.copyOf(entityIds), List.of()));
     }
 
     private void recover(RememberedEntities stored) {
-        present.addAll(stored.entered());
-        stored.left().forEach(present::remove);
-        sinceSnapshot++;
+        entityIds.addAll(stored.added());
+        stored.removed().forEach(entityIds::remove);
+        eventsSinceSnapshot++;
     }
 }

@@ -2,15 +2,15 @@ package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.BehaviorOutput;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.Output;
-import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.delivery.DeferredReaction;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.observation.Step.Result;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.delivery.DeferredOutboxReply;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.observation.EntityStep.Result;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
 import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;
@@ -21,12 +21,12 @@ import org.slf4j.Logger;
  */
 final class ReminderRunner {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
-    private static final Duration UNREADABLE_PAUSE = Duration.ofMinutes(1);
+    private static final Duration UNREADABLE_RETRY_DELAY = Duration.ofMinutes(1);
 
-    private final Hosting hosting;
+    private final EntityTypeContext typeContext;
 
-    ReminderRunner(Hosting hosting) {
-        this.hosting = hosting;
+    ReminderRunner(EntityTypeContext typeContext) {
+        this.typeContext = typeContext;
     }
 
     /** Fires one due reminder, or registers the next wake-up if there is none. Requires a node lease. */
@@ -36,7 +36,7 @@ final class ReminderRunner {
         for (Reminder due = schedule.firstDue(); due != null; due = schedule.firstDue()) {
             fire(instance, relay, due);
             if (activation.isWriting()) {
-                activation.wake(); // The next reminder takes its turn with the requests.
+                activation.requestWakeup(); // The next reminder takes its turn with the requests.
                 return;
             }
         }
@@ -44,46 +44,47 @@ final class ReminderRunner {
     }
 
     private void fire(EntityInstance instance, MessageRelay relay, Reminder due) {
-        List<Output> outputs;
+        List<BehaviorOutput> outputs;
         try {
             outputs = runHandler(instance, due);
         } catch (Throwable unreadable) { // A request's constructor and an upcast are user code.
-            instance.unwatch(Result.REFUSED, null);
+            instance.endObservation(Result.REFUSED, null);
             LOG.warn(
-                    "{} cannot read its reminder [{}] yet: [{}]",
+                    "{} failed to decode its reminder [{}] and will retry later: [{}]",
                     instance.activation().label(),
                     due.name(),
-                    Refusals.text(unreadable));
-            relay.reminders().postpone(due, UNREADABLE_PAUSE);
+                    RequestRejector.describeFailure(unreadable));
+            relay.reminders().postpone(due, UNREADABLE_RETRY_DELAY);
             return;
         }
-        relay.keeper().takes(due);
-        instance.react(due, outputs);
+        relay.tracker().beginReminder(due);
+        instance.performInternalInput(due, outputs);
     }
 
     /**
      * Runs the handler of a reminder.
      *
-     * @throws NotYet if this release does not know the request
+     * @throws ReleaseMismatchException if this release does not know the request
      * @throws UnserializableMessage if the request cannot be decoded
      */
-    private List<Output> runHandler(EntityInstance instance, Reminder due) {
+    private List<BehaviorOutput> runHandler(EntityInstance instance, Reminder due) {
         EntityBehavior behavior = instance.behavior();
-        DeferredReaction deferred = DeferredReaction.of(due);
+        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
         if (deferred == null) {
-            Object request = hosting.protocol().request(due.request());
-            return instance.decide(request.getClass(), due.trace(), () -> behavior.receiveAlone(request));
+            Object request = typeContext.protocol().decodeRequest(due.request());
+            return instance.observeHandler(
+                    request.getClass(), due.trace(), () -> behavior.receiveWithoutCaller(request));
         }
-        Outgoing message = deferred.message();
-        Answer answer = deferred.answer();
-        Object sent = hosting.courier().read(message);
-        List<Output> outputs = instance.decide(
-                Answer.class,
+        OutgoingMessage message = deferred.message();
+        EncodedReply answer = deferred.answer();
+        Object sent = typeContext.outboxSender().decodeMessage(message);
+        List<BehaviorOutput> outputs = instance.observeHandler(
+                EncodedReply.class,
                 due.trace(),
-                () -> answer.verdict() == Verdict.SUCCESS
+                () -> answer.status() == ReplyStatus.SUCCESS
                         ? behavior.receiveReply(
-                                message.tag(), sent, hosting.courier().decodeReply(message, answer.value()))
+                                message.tag(), sent, typeContext.outboxSender().decodeReply(message, answer.value()))
                         : behavior.receiveRejection(message.tag(), sent, answer.text()));
-        return outputs == null ? behavior.remember() : outputs;
+        return outputs == null ? behavior.storeDeliveryState() : outputs;
     }
 }

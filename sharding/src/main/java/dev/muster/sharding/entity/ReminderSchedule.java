@@ -1,11 +1,11 @@
 package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.behavior.LedgerKeeper;
-import dev.muster.sharding.behavior.MustWait;
-import dev.muster.sharding.delivery.Agenda;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
+import dev.muster.sharding.behavior.DeliveryTracker;
+import dev.muster.sharding.behavior.WriteBlockedException;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.delivery.Reminders;
+import dev.muster.sharding.delivery.WakeupSchedule;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,25 +20,25 @@ final class ReminderSchedule {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
 
     private final Activation activation;
-    private final LedgerKeeper keeper;
+    private final DeliveryTracker tracker;
     /** The wake-up time that this instance has registered in the agenda. */
-    private long registeredMillis = Agenda.NEVER;
+    private long registeredMillis = WakeupSchedule.NEVER;
     /** The reminders that wait for stored messages. Null until there is one. */
-    private @Nullable Map<Reminder, MustWait> blocked;
+    private @Nullable Map<Reminder, WriteBlockedException> blocked;
 
     private boolean hasLoggedBlocked;
 
-    ReminderSchedule(Activation activation, LedgerKeeper keeper) {
+    ReminderSchedule(Activation activation, DeliveryTracker tracker) {
         this.activation = activation;
-        this.keeper = keeper;
+        this.tracker = tracker;
     }
 
     /** Starts a write, after registering a wake-up if the write adds work that needs an earlier one. */
-    void write(Runnable write) {
-        long wakeMillis = keeper.wakeMillis(System.currentTimeMillis());
-        if (wakeMillis < registeredMillis) {
-            activation.enter(wakeMillis, () -> {
-                registeredMillis = wakeMillis;
+    void startWrite(Runnable write) {
+        long wakeupMillis = tracker.pendingWriteWakeupMillis(System.currentTimeMillis());
+        if (wakeupMillis < registeredMillis) {
+            activation.registerWakeupThenWrite(wakeupMillis, () -> {
+                registeredMillis = wakeupMillis;
                 write.run();
             });
         } else {
@@ -48,21 +48,21 @@ final class ReminderSchedule {
 
     /** Registers the wake-up for recovered work again, in case the agenda has lost it. */
     void restoreWakeup() {
-        long wakeMillis = keeper.nextWakeMillis(System.currentTimeMillis());
-        if (wakeMillis != Agenda.NEVER) {
-            activation.ensureWakeup(wakeMillis);
+        long wakeupMillis = tracker.nextWakeupMillis(System.currentTimeMillis());
+        if (wakeupMillis != WakeupSchedule.NEVER) {
+            activation.ensureWakeup(wakeupMillis);
         }
     }
 
     /** Replaces the entity's entry in the agenda by the time of its next work. */
     void updateWakeup() {
-        registeredMillis = keeper.nextWakeMillis(System.currentTimeMillis());
-        activation.next(registeredMillis);
+        registeredMillis = tracker.nextWakeupMillis(System.currentTimeMillis());
+        activation.rescheduleWakeup(registeredMillis);
     }
 
     /** Avoids a wake-up for work that has been done since it was registered. Requires a node lease. */
     void beforePassivation() {
-        if (registeredMillis != Agenda.NEVER) {
+        if (registeredMillis != WakeupSchedule.NEVER) {
             updateWakeup();
         }
     }
@@ -73,48 +73,48 @@ final class ReminderSchedule {
 
     @Nullable
     Reminder firstDue() {
-        Reminders reminders = keeper.reminders();
+        Reminders reminders = tracker.reminders();
         return reminders == null ? null : reminders.firstDue(System.currentTimeMillis());
     }
 
-    void postpone(Reminder reminder, Duration pause) {
-        Reminders reminders = keeper.reminders();
+    void postpone(Reminder reminder, Duration delay) {
+        Reminders reminders = tracker.reminders();
         if (reminders != null) {
-            reminders.retryAt(reminder, System.currentTimeMillis() + pause.toMillis());
+            reminders.postponeUntil(reminder, System.currentTimeMillis() + delay.toMillis());
         }
     }
 
     /** Postpones a reminder until its wait is over, or until the next periodic attempt. */
-    void block(Reminder reminder, MustWait wait) {
+    void block(Reminder reminder, WriteBlockedException cause) {
         if (blocked == null) {
             blocked = new LinkedHashMap<>();
         }
-        if (blocked.put(reminder, wait) != null && !hasLoggedBlocked) {
+        if (blocked.put(reminder, cause) != null && !hasLoggedBlocked) {
             hasLoggedBlocked = true;
             LOG.warn(
                     "{} is delaying its reminder [{}] because {}",
                     activation.label(),
                     reminder.name(),
-                    wait.getMessage());
+                    cause.getMessage());
         }
         postpone(reminder, InputRetry.LONG_DELAY);
     }
 
     /** Resumes the reminders whose wait is over. Returns whether any is still blocked. */
     boolean resumeBlocked() {
-        Reminders reminders = keeper.reminders();
+        Reminders reminders = tracker.reminders();
         if (blocked == null || reminders == null) {
             return false;
         }
         blocked.entrySet().removeIf(waiting -> {
-            if (!reminders.has(waiting.getKey())) {
+            if (!reminders.contains(waiting.getKey())) {
                 return true;
             }
-            if (!waiting.getValue().isOver()) {
+            if (!waiting.getValue().canRetry()) {
                 return false;
             }
-            reminders.retryAt(waiting.getKey(), 0);
-            activation.wake();
+            reminders.postponeUntil(waiting.getKey(), 0);
+            activation.requestWakeup();
             return true;
         });
         return !blocked.isEmpty();

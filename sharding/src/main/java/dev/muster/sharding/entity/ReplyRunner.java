@@ -3,13 +3,13 @@ package dev.muster.sharding.entity;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.behavior.Output;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.delivery.Outbox;
-import dev.muster.sharding.entity.MessageRelay.Reaction;
-import dev.muster.sharding.observation.Step.Result;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.entity.MessageRelay.SendOutcome;
+import dev.muster.sharding.observation.EntityStep.Result;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -22,59 +22,59 @@ import org.slf4j.Logger;
 final class ReplyRunner {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
     /** The type of the entities that send for consumers. */
-    private static final String FORWARDER = "muster-forwarder";
+    private static final String FORWARDER_TYPE = "muster-forwarder";
 
-    private final Hosting hosting;
+    private final EntityTypeContext typeContext;
 
-    ReplyRunner(Hosting hosting) {
-        this.hosting = hosting;
+    ReplyRunner(EntityTypeContext typeContext) {
+        this.typeContext = typeContext;
     }
 
     /** Handles the reply to a message, or the failure to deliver it. Requires a node lease. */
-    void onOutcome(EntityInstance instance, MessageRelay relay, Reaction reaction) {
-        Outbox outbox = relay.keeper().outbox();
-        Outgoing message = outbox == null ? null : outbox.underWay(reaction.number());
+    void onOutcome(EntityInstance instance, MessageRelay relay, SendOutcome outcome) {
+        Outbox outbox = relay.tracker().outbox();
+        OutgoingMessage message = outbox == null ? null : outbox.findInFlight(outcome.number());
         if (outbox == null || message == null) {
             return;
         }
         try {
-            applyOutcome(instance, relay, outbox, message, reaction);
+            applyOutcome(instance, relay, outbox, message, outcome);
         } catch (EntityFailure failure) {
             throw failure;
         } catch (Throwable unreadable) { // Another release has stored the message, or its constructor has thrown.
-            instance.unwatch(Result.REFUSED, null);
-            relay.failed(outbox, message, unreadable);
+            instance.endObservation(Result.REFUSED, null);
+            relay.onDeliveryFailed(outbox, message, unreadable);
         }
         if (!instance.activation().isWriting()) {
-            relay.send();
+            relay.sendPending();
         }
     }
 
     private void applyOutcome(
-            EntityInstance instance, MessageRelay relay, Outbox outbox, Outgoing message, Reaction reaction) {
-        Throwable failure = reaction.failure();
+            EntityInstance instance, MessageRelay relay, Outbox outbox, OutgoingMessage message, SendOutcome outcome) {
+        Throwable failure = outcome.failure();
         if (failure == null) {
-            onReply(instance, relay, outbox, reaction, message);
+            onReply(instance, relay, outbox, outcome, message);
         } else if (failure instanceof RequestRejected) {
-            onRejection(instance, relay, outbox, reaction, message, String.valueOf(failure.getMessage()));
-        } else if (failure instanceof RequestForgotten && !Verdict.HANDLED.equals(failure.getMessage())) {
-            outbox.doubted(message, Long.parseLong(String.valueOf(failure.getMessage())));
+            onRejection(instance, relay, outbox, outcome, message, String.valueOf(failure.getMessage()));
+        } else if (failure instanceof RequestForgotten && !ReplyStatus.HANDLED.equals(failure.getMessage())) {
+            outbox.onChallenge(message, Long.parseLong(String.valueOf(failure.getMessage())));
         } else if (failure instanceof RequestForgotten) {
-            outbox.answered(message);
+            outbox.onReply(message);
         } else {
-            relay.failed(outbox, message, failure);
+            relay.onDeliveryFailed(outbox, message, failure);
         }
     }
 
     private void onReply(
-            EntityInstance instance, MessageRelay relay, Outbox outbox, Reaction reaction, Outgoing message) {
+            EntityInstance instance, MessageRelay relay, Outbox outbox, SendOutcome outcome, OutgoingMessage message) {
         if (!runHandler(
                 instance,
                 relay,
-                reaction,
+                outcome,
                 message,
-                sent -> instance.behavior().receiveReply(message.tag(), sent, reaction.reply()))) {
-            outbox.answered(message);
+                request -> instance.behavior().receiveReply(message.tag(), request, outcome.reply()))) {
+            outbox.onReply(message);
         }
     }
 
@@ -82,25 +82,25 @@ final class ReplyRunner {
             EntityInstance instance,
             MessageRelay relay,
             Outbox outbox,
-            Reaction reaction,
-            Outgoing message,
+            SendOutcome outcome,
+            OutgoingMessage message,
             String reason) {
         if (!runHandler(
                 instance,
                 relay,
-                reaction,
+                outcome,
                 message,
-                sent -> instance.behavior().receiveRejection(message.tag(), sent, reason))) {
+                request -> instance.behavior().receiveRejection(message.tag(), request, reason))) {
             LOG.warn(
-                    "{} has refused [{}] of {}: [{}]; {}",
+                    "{} has rejected the message [{}] from {}: [{}]; {}",
                     message.to(),
                     message.message().name(),
                     relay.self(),
                     reason,
-                    relay.self().type().equals(FORWARDER)
-                            ? "the consumer goes on without it"
-                            : "say by onRejected(...) what is to happen then");
-            outbox.answered(message);
+                    relay.self().type().equals(FORWARDER_TYPE)
+                            ? "the consumer skips it and continues"
+                            : "register a handler with onRejected(...) to react to this");
+            outbox.onReply(message);
         }
     }
 
@@ -108,20 +108,21 @@ final class ReplyRunner {
     private boolean runHandler(
             EntityInstance instance,
             MessageRelay relay,
-            Reaction reaction,
-            Outgoing message,
-            Function<Object, @Nullable List<Output>> behavior) {
-        if (!instance.behavior().handlers().react()) {
+            SendOutcome outcome,
+            OutgoingMessage message,
+            Function<Object, @Nullable List<BehaviorOutput>> handler) {
+        if (!instance.behavior().handlers().hasResponseHandlers()) {
             return false;
         }
-        Object sent = hosting.courier().read(message);
-        List<Output> outputs = instance.decide(Answer.class, message.trace(), () -> behavior.apply(sent));
+        Object request = typeContext.outboxSender().decodeMessage(message);
+        List<BehaviorOutput> outputs =
+                instance.observeHandler(EncodedReply.class, message.trace(), () -> handler.apply(request));
         if (outputs == null) {
-            instance.unwatch(Result.SUCCESS, null);
+            instance.endObservation(Result.SUCCESS, null);
             return false;
         }
-        relay.keeper().takes(message);
-        instance.react(reaction, outputs);
+        relay.tracker().beginReply(message);
+        instance.performInternalInput(outcome, outputs);
         return true;
     }
 }

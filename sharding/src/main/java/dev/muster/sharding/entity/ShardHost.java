@@ -2,7 +2,7 @@ package dev.muster.sharding.entity;
 
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.RequestDelivery;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,27 +24,27 @@ public final class ShardHost {
     private final long epoch;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
-    private volatile boolean isLeaving;
-    private volatile long leavingSinceNanos;
-    private volatile boolean isOver;
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private volatile boolean isStopping;
+    private volatile long stoppingSinceNanos;
+    private volatile boolean isStopped;
+    private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
 
     /** To the owner actor: no entity of the shard is in memory any more. */
-    public enum Empty implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+    public enum AllPassivated implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
     /** For a shard whose owner actor has started the ownership epoch {@code epoch}. */
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
-        this.deliveryProgress = new DeliveryProgress(entities.tallies().unansweredMessages);
+        this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
 
     /** How many entities of the node may be woken at a time. */
-    public Semaphore wakes() {
-        return entities.wakes();
+    public Semaphore wakeupPermits() {
+        return entities.wakeupPermits();
     }
 
     LocalEntities entities() {
@@ -69,9 +69,9 @@ public final class ShardHost {
     }
 
     /** Delivers a request to its entity, and returns the activation that took it. */
-    public Activation deliver(Delivery delivery) {
+    public Activation deliver(RequestDelivery delivery) {
         while (true) {
-            Activation activation = activationOf(delivery.entityId());
+            Activation activation = getOrCreateActivation(delivery.entityId());
             if (activation.deliver(delivery)) {
                 return activation;
             }
@@ -80,27 +80,27 @@ public final class ShardHost {
     }
 
     /** Whether its entities have been told to leave memory, as it is about to stop. */
-    boolean isLeaving() {
-        return isLeaving;
+    boolean isStopping() {
+        return isStopping;
     }
 
     /** Whether its entities come back by themselves, wherever the shard goes. */
     public boolean isRemembered() {
-        return entities.hosting().settings().remember() == Remember.ENTITIES;
+        return entities.typeContext().settings().remember() == Remember.ENTITIES;
     }
 
     /** Has an entity come into memory without a request; for the owner actor. */
-    public void come(String entityId) {
-        if (!isLeaving) {
-            activationOf(entityId).tell(LifecycleCommand.COME);
+    public void activate(String entityId) {
+        if (!isStopping) {
+            getOrCreateActivation(entityId).tell(LifecycleCommand.ACTIVATE);
         }
     }
 
     /** Has an entity come into memory and do what is due; for the shard's agenda. */
     public void wake(String entityId) {
-        while (!isLeaving) {
-            Activation activation = activationOf(entityId);
-            if (activation.wake()) {
+        while (!isStopping) {
+            Activation activation = getOrCreateActivation(entityId);
+            if (activation.requestWakeup()) {
                 return;
             }
             activations.remove(entityId, activation);
@@ -108,48 +108,48 @@ public final class ShardHost {
     }
 
     /** An entity leaves memory. It is not to come back by itself, unless all leave because the shard does. */
-    void forget(Activation activation) {
-        if (isRemembered() && !isLeaving) {
-            ownerActor.tell(new RememberedEntitiesActor.Leave(activation.entityId()), ActorRef.noSender());
+    void removeFromRemembered(Activation activation) {
+        if (isRemembered() && !isStopping) {
+            ownerActor.tell(new RememberedEntitiesActor.Remove(activation.entityId()), ActorRef.noSender());
         }
     }
 
-    /** Has all entities leave memory when they have handled what came for them; {@link Empty} will come. */
-    public void leave() {
-        leavingSinceNanos = System.nanoTime();
-        isLeaving = true;
-        entities.leaving(this);
-        activations.values().forEach(activation -> activation.tell(LifecycleCommand.LEAVE));
-        sayIfEmpty();
+    /** Has all entities leave memory when they have handled what came for them; {@link AllPassivated} will come. */
+    public void passivateAll() {
+        stoppingSinceNanos = System.nanoTime();
+        isStopping = true;
+        entities.onShardStopping(this);
+        activations.values().forEach(activation -> activation.tell(LifecycleCommand.PASSIVATE));
+        notifyOwnerIfEmpty();
     }
 
     /** An activation is not in use any more. */
-    void left(Activation activation) {
+    void onActivationClosed(Activation activation) {
         activations.remove(activation.entityId(), activation);
-        sayIfEmpty();
-        sayIfEnded();
+        notifyOwnerIfEmpty();
+        completeStopIfEmpty();
     }
 
     /**
      * The shard has stopped, as a rule without entities. If Pekko did not want to wait for them, they end now. One whose handler is at work
      * cannot: until it is done the calling thread waits, as the shard must not start elsewhere while the entity lives here.
      */
-    public void end() {
-        isOver = true;
-        activations.values().forEach(activation -> activation.tell(LifecycleCommand.END));
-        sayIfEnded();
-        ended.join();
+    public void stopAndAwait() {
+        isStopped = true;
+        activations.values().forEach(activation -> activation.tell(LifecycleCommand.TERMINATE));
+        completeStopIfEmpty();
+        allEntitiesStopped.join();
         deliveryProgress.clear();
     }
 
     /** Whether the shard has stopped, so that its entities must do nothing more. */
-    boolean isOver() {
-        return isOver;
+    boolean isStopped() {
+        return isStopped;
     }
 
     /** For how long its entities have been leaving, in nanoseconds. */
-    long leavingNanos(long nowNanos) {
-        return nowNanos - leavingSinceNanos;
+    long stoppingForNanos(long nowNanos) {
+        return nowNanos - stoppingSinceNanos;
     }
 
     /** The entities in memory. */
@@ -158,31 +158,31 @@ public final class ShardHost {
     }
 
     /** What an entity does now, as a clause; empty when it is not in memory. */
-    public String progressOf(String entityId) {
+    public String describeProgress(String entityId) {
         Activation activation = activations.get(entityId);
-        return activation == null ? "" : activation.progress();
+        return activation == null ? "" : activation.describeProgress();
     }
 
     /** The names of those in memory, for people. */
-    List<String> labels() {
+    List<String> activeEntityLabels() {
         return activations.values().stream().map(Activation::label).sorted().toList();
     }
 
-    private Activation activationOf(String entityId) {
-        Activation known = activations.get(entityId);
-        return known == null ? activations.computeIfAbsent(entityId, id -> new Activation(this, id)) : known;
+    private Activation getOrCreateActivation(String entityId) {
+        Activation existing = activations.get(entityId);
+        return existing == null ? activations.computeIfAbsent(entityId, id -> new Activation(this, id)) : existing;
     }
 
-    private void sayIfEmpty() {
-        if (isLeaving && activations.isEmpty()) {
-            ownerActor.tell(Empty.INSTANCE, ActorRef.noSender());
+    private void notifyOwnerIfEmpty() {
+        if (isStopping && activations.isEmpty()) {
+            ownerActor.tell(AllPassivated.INSTANCE, ActorRef.noSender());
         }
     }
 
-    /** {@link #end} marks the shard as over before it looks, and an activation is removed before it looks: so one of them sees both. */
-    private void sayIfEnded() {
-        if (isOver && activations.isEmpty()) {
-            ended.complete(null);
+    /** {@link #stopAndAwait} marks the shard as over before it looks, and an activation is removed before it looks: so one of them sees both. */
+    private void completeStopIfEmpty() {
+        if (isStopped && activations.isEmpty()) {
+            allEntitiesStopped.complete(null);
         }
     }
 }

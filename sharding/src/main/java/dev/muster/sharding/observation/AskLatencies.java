@@ -1,6 +1,6 @@
 package dev.muster.sharding.observation;
 
-import dev.muster.sharding.codec.PerSystem;
+import dev.muster.sharding.codec.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -12,19 +12,20 @@ import org.apache.pekko.actor.Extension;
 
 /** How long the latest asks of this node took. They are timed only while somebody wants to know, and for half a minute after that. Thread safe. */
 public final class AskLatencies implements Extension {
-    private static final PerSystem<AskLatencies> ID = new PerSystem<>(system -> new AskLatencies(Observers.of(system)));
-    private static final long WANTED_NANOS = Duration.ofSeconds(30).toNanos();
-    private static final long RECENT_NANOS = Duration.ofSeconds(10).toNanos();
-    private static final int KEPT = 1024;
+    private static final PerSystemExtensionId<AskLatencies> ID =
+            new PerSystemExtensionId<>(system -> new AskLatencies(Observers.of(system)));
+    private static final long IDLE_TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final long WINDOW_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final int MAX_SAMPLES = 1024;
 
     private final Observers observers;
-    private final Recorder recorder = this::record;
-    private final Map<String, Latest> byType = new ConcurrentHashMap<>();
-    private volatile long wantedNanos;
+    private final StepRecorder recorder = this::record;
+    private final Map<String, SampleRing> samplesByType = new ConcurrentHashMap<>();
+    private volatile long lastQueryNanos;
     private boolean isRecording;
 
     /** Of up to 1024 asks in the last ten seconds. */
-    public record Latency(Duration median, Duration p99) {}
+    public record LatencyPercentiles(Duration median, Duration p99) {}
 
     AskLatencies(Observers observers) {
         this.observers = observers;
@@ -36,19 +37,20 @@ public final class AskLatencies implements Extension {
     }
 
     /** By entity type, without those that nobody has asked of late; so it is empty at first. */
-    public synchronized SortedMap<String, Latency> byType() {
+    public synchronized SortedMap<String, LatencyPercentiles> latenciesByType() {
         long nowNanos = System.nanoTime();
-        wantedNanos = nowNanos;
+        lastQueryNanos = nowNanos;
         if (!isRecording) {
             isRecording = true;
-            observers.add(recorder);
+            observers.addRecorder(recorder);
         }
-        SortedMap<String, Latency> latencies = new TreeMap<>();
-        byType.forEach((type, latest) -> {
-            long[] times = latest.since(nowNanos - RECENT_NANOS);
-            if (times.length > 0) {
-                Arrays.sort(times);
-                latencies.put(type, new Latency(percentile(times, 50), percentile(times, 99)));
+        SortedMap<String, LatencyPercentiles> latencies = new TreeMap<>();
+        samplesByType.forEach((type, samples) -> {
+            long[] durationsNanos = samples.durationsSince(nowNanos - WINDOW_NANOS);
+            if (durationsNanos.length > 0) {
+                Arrays.sort(durationsNanos);
+                latencies.put(
+                        type, new LatencyPercentiles(percentile(durationsNanos, 50), percentile(durationsNanos, 99)));
             }
         });
         return latencies;
@@ -59,42 +61,44 @@ public final class AskLatencies implements Extension {
     }
 
     @SuppressWarnings("UnusedVariable") // what a recorder is given
-    private void record(Step step, Step.Result result, long nanos, int bytes, int weight) {
+    private void record(EntityStep step, EntityStep.Result result, long durationNanos, int bytes, int weight) {
         long nowNanos = System.nanoTime();
-        if (nowNanos - wantedNanos > WANTED_NANOS) {
-            rest();
-        } else if (step.kind() == Step.Kind.ASK) {
-            byType.computeIfAbsent(step.entityType(), type -> new Latest()).add(nowNanos, nanos);
+        if (nowNanos - lastQueryNanos > IDLE_TIMEOUT_NANOS) {
+            stopRecording();
+        } else if (step.kind() == EntityStep.Kind.ASK) {
+            samplesByType
+                    .computeIfAbsent(step.entityType(), type -> new SampleRing())
+                    .add(nowNanos, durationNanos);
         }
     }
 
-    private synchronized void rest() {
+    private synchronized void stopRecording() {
         isRecording = false;
-        observers.remove(recorder);
-        byType.clear();
+        observers.removeRecorder(recorder);
+        samplesByType.clear();
     }
 
     /** A ring of times, and when each ended. */
-    private static final class Latest {
-        private final long[] endedNanos = new long[KEPT];
-        private final long[] tookNanos = new long[KEPT];
+    private static final class SampleRing {
+        private final long[] endTimesNanos = new long[MAX_SAMPLES];
+        private final long[] durationsNanos = new long[MAX_SAMPLES];
         private long count;
 
-        synchronized void add(long nowNanos, long nanos) {
-            int place = (int) (count++ % KEPT);
-            endedNanos[place] = nowNanos;
-            tookNanos[place] = nanos;
+        synchronized void add(long nowNanos, long durationNanos) {
+            int index = (int) (count++ % MAX_SAMPLES);
+            endTimesNanos[index] = nowNanos;
+            durationsNanos[index] = durationNanos;
         }
 
-        synchronized long[] since(long fromNanos) {
-            long[] recent = new long[KEPT];
-            int found = 0;
-            for (int place = 0; place < Math.min(count, KEPT); place++) {
-                if (endedNanos[place] - fromNanos >= 0) {
-                    recent[found++] = tookNanos[place];
+        synchronized long[] durationsSince(long fromNanos) {
+            long[] recent = new long[MAX_SAMPLES];
+            int foundCount = 0;
+            for (int index = 0; index < Math.min(count, MAX_SAMPLES); index++) {
+                if (endTimesNanos[index] - fromNanos >= 0) {
+                    recent[foundCount++] = durationsNanos[index];
                 }
             }
-            return Arrays.copyOf(recent, found);
+            return Arrays.copyOf(recent, foundCount);
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.sharding.observation;
 
-import dev.muster.membership.log.OneLine;
+import dev.muster.membership.log.LogSanitizer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.LoggerFactory;
@@ -11,18 +11,18 @@ import org.slf4j.MDC;
  * So with Logback they are made only when a logger is called; other backends get them each time.
  */
 public final class EntityMdc {
-    private static final String TYPE = "entityType";
-    private static final String ID = "entityId";
-    private static final String NODE = "node";
+    private static final String TYPE_KEY = "entityType";
+    private static final String ID_KEY = "entityId";
+    private static final String NODE_KEY = "node";
 
-    private static final ThreadLocal<EntityMdc> OF_THREAD = ThreadLocal.withInitial(EntityMdc::new);
+    private static final ThreadLocal<EntityMdc> PER_THREAD = ThreadLocal.withInitial(EntityMdc::new);
     private static volatile boolean isLazy;
 
-    private @Nullable Subject running;
-    private boolean isFilled;
+    private @Nullable LoggedEntity currentEntity;
+    private boolean isPopulated;
 
     /** An entity, as far as log lines name it. */
-    public interface Subject {
+    public interface LoggedEntity {
         String entityType();
 
         String entityId();
@@ -37,38 +37,38 @@ public final class EntityMdc {
     static synchronized void hookIntoLogback() {
         ILoggerFactory backend = LoggerFactory.getILoggerFactory();
         if (!isLazy && backend.getClass().getName().equals("ch.qos.logback.classic.LoggerContext")) {
-            isLazy = LogbackHook.install(backend, () -> OF_THREAD.get().fill(), () -> isLazy = false);
+            isLazy = LogbackHook.install(backend, () -> PER_THREAD.get().populateMdc(), () -> isLazy = false);
         }
     }
 
-    /** This thread begins to run an entity; the same thread has to {@link #leave} the result. */
-    public static EntityMdc enter(Subject entity) {
-        EntityMdc mdc = OF_THREAD.get();
-        mdc.running = entity;
+    /** This thread begins to run an entity; the same thread has to {@link #exit} the result. */
+    public static EntityMdc enter(LoggedEntity entity) {
+        EntityMdc mdc = PER_THREAD.get();
+        mdc.currentEntity = entity;
         if (!isLazy) {
-            mdc.fill();
+            mdc.populateMdc();
         }
         return mdc;
     }
 
     /** The thread runs the entity no more. */
-    public void leave() {
-        running = null;
-        if (isFilled) {
-            isFilled = false;
-            MDC.remove(TYPE);
-            MDC.remove(ID);
-            MDC.remove(NODE);
+    public void exit() {
+        currentEntity = null;
+        if (isPopulated) {
+            isPopulated = false;
+            MDC.remove(TYPE_KEY);
+            MDC.remove(ID_KEY);
+            MDC.remove(NODE_KEY);
         }
     }
 
-    private void fill() {
-        Subject entity = running;
-        if (entity != null && !isFilled) {
-            isFilled = true;
-            MDC.put(TYPE, entity.entityType());
-            MDC.put(ID, OneLine.of(entity.entityId()));
-            MDC.put(NODE, entity.node());
+    private void populateMdc() {
+        LoggedEntity entity = currentEntity;
+        if (entity != null && !isPopulated) {
+            isPopulated = true;
+            MDC.put(TYPE_KEY, entity.entityType());
+            MDC.put(ID_KEY, LogSanitizer.sanitize(entity.entityId()));
+            MDC.put(NODE_KEY, entity.node());
         }
     }
 }

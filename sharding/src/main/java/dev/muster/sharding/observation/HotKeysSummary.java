@@ -8,21 +8,21 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one {@link HotKeys} knew at one time, or several together.
+ * What one {@link HotKeysSketch} knew at one time, or several together.
  *
  * @param hottest the known entities, hottest first; ids in their order where rates are equal
- * @param othersAtMost no other entity gets more messages a second than this
+ * @param maxUntrackedRate no other entity gets more messages a second than this
  */
-public record HotKeysSummary(List<HotEntity> hottest, double othersAtMost) {
-    private static final Comparator<HotEntity> ORDER =
+public record HotKeysSummary(List<HotEntity> hottest, double maxUntrackedRate) {
+    private static final Comparator<HotEntity> HOTTEST_FIRST =
             Comparator.comparingDouble(HotEntity::perSecond).reversed().thenComparing(HotEntity::id);
 
     /** Nothing has been recorded. */
-    public static final HotKeysSummary NONE = new HotKeysSummary(List.of(), 0);
+    public static final HotKeysSummary EMPTY = new HotKeysSummary(List.of(), 0);
 
     /** Sorts. */
     public HotKeysSummary {
-        hottest = hottest.stream().sorted(ORDER).toList();
+        hottest = hottest.stream().sorted(HOTTEST_FIRST).toList();
     }
 
     /**
@@ -34,27 +34,27 @@ public record HotKeysSummary(List<HotEntity> hottest, double othersAtMost) {
         other.hottest.forEach(hot -> theirs.put(hot.id(), hot));
         List<HotEntity> merged = new ArrayList<>();
         for (HotEntity mine : hottest) {
-            HotEntity also = theirs.remove(mine.id());
+            HotEntity match = theirs.remove(mine.id());
             merged.add(
-                    also == null
-                            ? plus(mine, other.othersAtMost, other.othersAtMost)
-                            : plus(mine, also.perSecond(), also.uncertainty()));
+                    match == null
+                            ? addRate(mine, other.maxUntrackedRate, other.maxUntrackedRate)
+                            : addRate(mine, match.perSecond(), match.uncertainty()));
         }
-        theirs.values().forEach(hot -> merged.add(plus(hot, othersAtMost, othersAtMost)));
-        return new HotKeysSummary(merged, othersAtMost + other.othersAtMost);
+        theirs.values().forEach(hot -> merged.add(addRate(hot, maxUntrackedRate, maxUntrackedRate)));
+        return new HotKeysSummary(merged, maxUntrackedRate + other.maxUntrackedRate);
     }
 
-    /** The {@code most} hottest of them. */
-    public HotKeysSummary limit(int most) {
-        if (hottest.size() <= most) {
+    /** The {@code maxEntities} hottest of them. */
+    public HotKeysSummary limit(int maxEntities) {
+        if (hottest.size() <= maxEntities) {
             return this;
         }
         return new HotKeysSummary(
-                hottest.subList(0, most),
-                Math.max(othersAtMost, hottest.get(most).perSecond()));
+                hottest.subList(0, maxEntities),
+                Math.max(maxUntrackedRate, hottest.get(maxEntities).perSecond()));
     }
 
-    private static HotEntity plus(HotEntity hot, double perSecond, double uncertainty) {
+    private static HotEntity addRate(HotEntity hot, double perSecond, double uncertainty) {
         double sum = hot.perSecond() + perSecond;
         return new HotEntity(hot.id(), sum, Math.min(sum, hot.uncertainty() + uncertainty));
     }

@@ -11,20 +11,20 @@ import org.slf4j.Marker;
 
 /** Runs before Logback looks at any call of a logger, and stays when its configuration is read again. Loaded only where Logback is the backend. */
 final class LogbackHook extends TurboFilter implements LoggerContextListener {
-    private final Runnable action;
+    private final Runnable beforeLogCall;
     private final Runnable whenStopped;
 
-    private LogbackHook(Runnable action, Runnable whenStopped) {
-        this.action = action;
+    private LogbackHook(Runnable beforeLogCall, Runnable whenStopped) {
+        this.beforeLogCall = beforeLogCall;
         this.whenStopped = whenStopped;
     }
 
     /** False if Muster's classes do not see the Logback that is in use. */
-    static boolean install(ILoggerFactory backend, Runnable action, Runnable whenStopped) {
+    static boolean install(ILoggerFactory backend, Runnable beforeLogCall, Runnable whenStopped) {
         if (!(backend instanceof LoggerContext context)) {
             return false;
         }
-        LogbackHook hook = new LogbackHook(action, whenStopped);
+        LogbackHook hook = new LogbackHook(beforeLogCall, whenStopped);
         context.addListener(hook);
         hook.onReset(context);
         return true;
@@ -33,7 +33,7 @@ final class LogbackHook extends TurboFilter implements LoggerContextListener {
     @Override
     public FilterReply decide(
             Marker marker, Logger logger, Level level, String format, Object[] arguments, Throwable failure) {
-        action.run();
+        beforeLogCall.run();
         return FilterReply.NEUTRAL;
     }
 

@@ -1,7 +1,7 @@
 package dev.muster.sharding.observation;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.codec.PerSystem;
+import dev.muster.sharding.codec.PerSystemExtensionId;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,17 +15,17 @@ import org.slf4j.Logger;
 /** Who watches the entities of one actor system. They may come and go at any time; without any, nothing is measured. Thread safe. */
 public final class Observers implements Extension {
     private static final Logger LOG = OneLineLogger.of(Observers.class);
-    private static final PerSystem<Observers> ID = new PerSystem<>(system -> {
+    private static final PerSystemExtensionId<Observers> ID = new PerSystemExtensionId<>(system -> {
         EntityMdc.hookIntoLogback();
         return new Observers();
     });
 
-    private final Map<String, TypeObserver> types = new ConcurrentHashMap<>();
-    private final List<Recorder> recorders = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean hasComplained = new AtomicBoolean();
+    private final Map<String, EntityTypeObserver> observersByType = new ConcurrentHashMap<>();
+    private final List<StepRecorder> recorders = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean hasLoggedFailure = new AtomicBoolean();
     private volatile boolean isTiming;
     private volatile @Nullable Tracer tracer;
-    private long tickedNanos = System.nanoTime();
+    private long lastTickNanos = System.nanoTime();
 
     Observers() {}
 
@@ -35,17 +35,17 @@ public final class Observers implements Extension {
     }
 
     /** What the entities of a type tell their steps to. */
-    public TypeObserver ofType(String entityType) {
-        return types.computeIfAbsent(entityType, name -> new TypeObserver(this, name));
+    public EntityTypeObserver forEntityType(String entityType) {
+        return observersByType.computeIfAbsent(entityType, name -> new EntityTypeObserver(this, name));
     }
 
     /** Gives it the times from now on. */
-    public synchronized void add(Recorder recorder) {
+    public synchronized void addRecorder(StepRecorder recorder) {
         recorders.add(recorder);
         isTiming = true;
     }
 
-    public synchronized void remove(Recorder recorder) {
+    public synchronized void removeRecorder(StepRecorder recorder) {
         recorders.remove(recorder);
         isTiming = !recorders.isEmpty();
     }
@@ -55,24 +55,24 @@ public final class Observers implements Extension {
      *
      * @throws IllegalStateException if another one does that
      */
-    public synchronized void add(Tracer added) {
+    public synchronized void addTracer(Tracer newTracer) {
         if (tracer != null) {
-            throw new IllegalStateException("this node is traced already");
+            throw new IllegalStateException("tracing is already enabled on this node");
         }
-        tracer = added;
+        tracer = newTracer;
     }
 
-    public synchronized void remove(Tracer removed) {
-        if (removed.equals(tracer)) {
+    public synchronized void removeTracer(Tracer oldTracer) {
+        if (oldTracer.equals(tracer)) {
             tracer = null;
         }
     }
 
     /** Time has passed. */
     public synchronized void tick(long nowNanos) {
-        long elapsedNanos = nowNanos - tickedNanos;
-        tickedNanos = nowNanos;
-        types.values().forEach(type -> type.adapt(elapsedNanos));
+        long elapsedNanos = nowNanos - lastTickNanos;
+        lastTickNanos = nowNanos;
+        observersByType.values().forEach(type -> type.adaptSamplingRates(elapsedNanos));
     }
 
     boolean isTiming() {
@@ -81,8 +81,8 @@ public final class Observers implements Extension {
 
     /** Whether this thread is in a trace. Each request asks it, and the JIT would not inline {@link #tracer} before a tracer's class is loaded. */
     boolean isInTrace() {
-        Tracer present = tracer;
-        return present != null && present.isInTrace();
+        Tracer currentTracer = tracer;
+        return currentTracer != null && currentTracer.isInTrace();
     }
 
     @Nullable
@@ -90,20 +90,20 @@ public final class Observers implements Extension {
         return tracer;
     }
 
-    void record(Step step, Step.Result result, long nanos, int bytes, int weight) {
-        for (Recorder recorder : recorders) {
+    void record(EntityStep step, EntityStep.Result result, long durationNanos, int bytes, int sampleWeight) {
+        for (StepRecorder recorder : recorders) {
             try {
-                recorder.record(step, result, nanos, bytes, weight);
+                recorder.record(step, result, durationNanos, bytes, sampleWeight);
             } catch (RuntimeException e) {
-                failed(e);
+                onObserverFailure(e);
             }
         }
     }
 
     /** No request fails because of who watches it. */
-    void failed(RuntimeException e) {
-        if (hasComplained.compareAndSet(false, true)) {
-            LOG.warn("a metric or a span is lost; further losses are not logged", e);
+    void onObserverFailure(RuntimeException e) {
+        if (hasLoggedFailure.compareAndSet(false, true)) {
+            LOG.warn("Failed to record a metric or a trace span; further failures will not be logged", e);
         }
     }
 }

@@ -7,24 +7,24 @@ import java.time.Duration;
 @Pure
 public final class ShardRates {
     private final double[] counts;
-    private final Decay decay;
+    private final ForwardDecay decay;
 
-    /** For the shards 0 to {@code shards - 1}; after {@code halfLife} without messages a rate has halved. */
-    public ShardRates(int shards, Duration halfLife, long nowNanos) {
-        counts = new double[shards];
-        decay = new Decay(halfLife, nowNanos);
+    /** For the shards 0 to {@code shardCount - 1}; after {@code halfLife} without messages a rate has halved. */
+    public ShardRates(int shardCount, Duration halfLife, long nowNanos) {
+        counts = new double[shardCount];
+        decay = new ForwardDecay(halfLife, nowNanos);
     }
 
-    /** Counts {@code messages} for a shard. */
-    public void record(int shard, long messages, long nowNanos) {
-        advance(nowNanos);
-        counts[shard] += messages * decay.weight();
+    /** Counts {@code messageCount} for a shard. */
+    public void record(int shard, long messageCount, long nowNanos) {
+        applyDecay(nowNanos);
+        counts[shard] += messageCount * decay.currentWeight();
     }
 
     /** The rate of each shard by its number. Rates of the same shard that were counted apart can be added. */
-    public double[] perSecond(long nowNanos) {
-        advance(nowNanos);
-        double scale = decay.perSecond();
+    public double[] ratesPerSecond(long nowNanos) {
+        applyDecay(nowNanos);
+        double scale = decay.ratePerSecondFactor();
         double[] rates = new double[counts.length];
         for (int shard = 0; shard < rates.length; shard++) {
             rates[shard] = counts[shard] * scale;
@@ -32,8 +32,8 @@ public final class ShardRates {
         return rates;
     }
 
-    private void advance(long nowNanos) {
-        double factor = decay.advance(nowNanos);
+    private void applyDecay(long nowNanos) {
+        double factor = decay.advanceTo(nowNanos);
         for (int shard = 0; factor != 1 && shard < counts.length; shard++) {
             counts[shard] *= factor;
         }

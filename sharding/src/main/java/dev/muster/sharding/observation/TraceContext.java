@@ -11,32 +11,32 @@ public final class TraceContext {
     public static final String NONE = "";
 
     /** The standard asks to pass on 512 characters of state. */
-    public static final int LONGEST = 600;
+    public static final int MAX_LENGTH = 600;
 
     private TraceContext() {}
 
     /** The text for the two headers. What is too long or not ASCII is left out. */
-    public static String of(@Nullable String parent, @Nullable String state) {
-        if (parent == null || !fits(parent) || parent.contains(" ")) {
+    public static String fromHeaders(@Nullable String parent, @Nullable String state) {
+        if (parent == null || !isShortPrintableAscii(parent) || parent.contains(" ")) {
             return NONE;
         }
-        String both = state == null || state.isEmpty() ? parent : parent + " " + state;
-        return fits(both) ? both : parent;
+        String combined = state == null || state.isEmpty() ? parent : parent + " " + state;
+        return isShortPrintableAscii(combined) ? combined : parent;
     }
 
     /** The header {@code traceparent}. */
-    public static String parent(String context) {
-        int blank = context.indexOf(' ');
-        return blank < 0 ? context : context.substring(0, blank);
+    public static String traceparentOf(String context) {
+        int spaceIndex = context.indexOf(' ');
+        return spaceIndex < 0 ? context : context.substring(0, spaceIndex);
     }
 
     /** The header {@code tracestate}, if there is one. */
-    public static @Nullable String state(String context) {
-        int blank = context.indexOf(' ');
-        return blank < 0 ? null : context.substring(blank + 1);
+    public static @Nullable String tracestateOf(String context) {
+        int spaceIndex = context.indexOf(' ');
+        return spaceIndex < 0 ? null : context.substring(spaceIndex + 1);
     }
 
-    private static boolean fits(String text) {
-        return text.length() <= LONGEST && text.chars().allMatch(character -> character >= ' ' && character <= '~');
+    private static boolean isShortPrintableAscii(String text) {
+        return text.length() <= MAX_LENGTH && text.chars().allMatch(character -> character >= ' ' && character <= '~');
     }
 }

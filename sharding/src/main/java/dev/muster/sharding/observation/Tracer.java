@@ -8,18 +8,18 @@ public interface Tracer {
     boolean isInTrace();
 
     /** A span below the one that this thread is in. */
-    Span begin(Step step);
+    Span startSpan(EntityStep step);
 
-    /** A span below the one that has this {@linkplain Span#context context}, which may be on another node and long over. */
-    Span resume(Step step, String context);
+    /** A span below the one that has this {@linkplain Span#traceContext context}, which may be on another node and long over. */
+    Span startSpanFromContext(EntityStep step, String traceContext);
 
     /** One step in a trace. */
     interface Span {
         /** What travels with the messages that it sends: see {@link TraceContext}. Empty for a span that was resumed. */
-        String context();
+        String traceContext();
 
         /** A span below this one. */
-        Span child(Step step);
+        Span startChild(EntityStep step);
 
         /** Has this thread be in this span, until it runs the result. */
         Runnable enter();
@@ -28,6 +28,6 @@ public interface Tracer {
         Runnable enterParent();
 
         /** Called once. */
-        void end(Step.Result result, @Nullable Throwable failure);
+        void end(EntityStep.Result result, @Nullable Throwable failure);
     }
 }

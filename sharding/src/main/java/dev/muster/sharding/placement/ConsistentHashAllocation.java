@@ -36,37 +36,37 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Pekko's question where shards go, answered by {@link Moves}: translates regions to addresses and back. The shard
+ * Pekko's question where shards go, answered by {@link PlacementPolicy}: translates regions to addresses and back. The shard
  * coordinator calls it, from its own thread; an answer that cannot be given fails its future, which Pekko retries.
  */
 public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
-    private static final Set<MemberStatus> UP =
+    private static final Set<MemberStatus> UP_STATUSES =
             Set.of(MemberStatus.up(), MemberStatus.shuttingDown(), MemberStatus.shutDown());
 
     private final Cluster cluster;
     private final NodeLease lease;
-    private final Moves moves;
-    private final Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> handOffs;
+    private final PlacementPolicy policy;
+    private final Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> prepareHandOffs;
     private final String typeName;
-    private volatile @Nullable Answered last;
+    private volatile @Nullable CachedPlacement cachedPlacement;
 
     /**
      * For the shards of the entity type {@code typeName}.
      *
-     * @param handOffs brings shards to rest where they are, and says which of them are: only they are moved
+     * @param prepareHandOffs brings shards to rest where they are, and says which of them are: only they are moved
      * @throws IllegalArgumentException if the roles of this node say two weights or two zones, or none that exists
      */
     public ConsistentHashAllocation(
             ActorSystem system,
             ShardingSettings settings,
             String typeName,
-            Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> handOffs) {
+            Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> prepareHandOffs) {
         this.cluster = Cluster.get(system);
         this.lease = NodeLease.of(Adapter.toTyped(system));
-        this.moves = new Moves(settings.shards(), settings.movesAtOnce());
+        this.policy = new PlacementPolicy(settings.shards(), settings.movesAtOnce());
         this.typeName = typeName;
-        this.handOffs = handOffs;
-        HostRoles.read(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
+        this.prepareHandOffs = prepareHandOffs;
+        HostRoles.parse(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
     }
 
     /**
@@ -77,7 +77,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     public Future<ActorRef> allocateShard(
             ActorRef requester, String shardId, Map<ActorRef, IndexedSeq<String>> currentShardAllocations) {
         return FutureConverters.asScala(
-                onHosts(cluster.state(), currentShardAllocations).isEmpty()
+                regionsOfHosts(cluster.state(), currentShardAllocations).isEmpty()
                         ? new CompletableFuture<>()
                         : lease.othersEnded().thenApply(ended -> regionFor(shardId, currentShardAllocations)));
     }
@@ -86,38 +86,42 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     public Map<String, ActorRef> allocateShards(Set<String> shardIds, Map<ActorRef, IndexedSeq<String>> allocations) {
         boolean mayPlace = lease.othersEnded().toCompletableFuture().isDone();
         // A journal may remember shards of a cluster that had more.
-        SortedSet<ShardId> shards = shardIds(shardIds);
-        shards.removeIf(shard -> shard.number() >= moves.shards());
+        SortedSet<ShardId> shards = parseShardIds(shardIds);
+        shards.removeIf(shard -> shard.number() >= policy.shards());
         return mayPlace && !shards.isEmpty() ? regionsFor(shards, allocations) : Map.of();
     }
 
-    /** The shards that are worth placing before anybody asks for them, as {@link Moves#placesAll} says. */
-    public List<String> neededSoon(Map<ActorRef, IndexedSeq<String>> allocations) {
+    /** The shards that are worth placing before anybody asks for them, as {@link PlacementPolicy#shouldPreallocateAll} says. */
+    public List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
-        SortedMap<String, Collection<ShardId>> hosted = hosted(onHosts(state, allocations));
-        return moves.placesAll(hosted, peers(state, typeName, hosted.keySet()))
-                ? IntStream.range(0, moves.shards()).mapToObj(Integer::toString).toList()
+        SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, allocations));
+        return policy.shouldPreallocateAll(hosted, hostingMembers(state, typeName, hosted.keySet()))
+                ? IntStream.range(0, policy.shards())
+                        .mapToObj(Integer::toString)
+                        .toList()
                 : List.of();
     }
 
     private ActorRef regionFor(String shardId, Map<ActorRef, IndexedSeq<String>> allocations) {
-        ActorRef region = regionsFor(shardIds(Set.of(shardId)), allocations).get(shardId);
+        ActorRef region =
+                regionsFor(parseShardIds(Set.of(shardId)), allocations).get(shardId);
         if (region == null) {
-            throw new IllegalStateException("shard [" + shardId + "] has no host: none of "
-                    + hosted(onHosts(cluster.state(), allocations)).keySet() + " is up and reachable");
+            throw new IllegalStateException("Cannot allocate shard [" + shardId + "]: none of the hosts "
+                    + shardsByAddress(regionsOfHosts(cluster.state(), allocations))
+                            .keySet() + " is up and reachable");
         }
         return region;
     }
 
     private Map<String, ActorRef> regionsFor(SortedSet<ShardId> shards, Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
-        Map<ActorRef, IndexedSeq<String>> onHosts = onHosts(state, allocations);
+        Map<ActorRef, IndexedSeq<String>> hostRegions = regionsOfHosts(state, allocations);
         SortedMap<String, ActorRef> regions = new TreeMap<>();
-        onHosts.keySet().forEach(region -> regions.put(addressOf(region), region));
-        List<Peer> peers = peers(state, typeName, regions.keySet());
+        hostRegions.keySet().forEach(region -> regions.put(addressOf(region), region));
+        List<PlacementMember> peers = hostingMembers(state, typeName, regions.keySet());
         Map<String, ActorRef> homes = new TreeMap<>();
-        placement(regions.keySet(), peers)
-                .ifPresent(placement -> moves.allocation(placement, hosted(onHosts), peers)
+        placementFor(regions.keySet(), peers)
+                .ifPresent(placement -> policy.currentAllocation(placement, shardsByAddress(hostRegions), peers)
                         .hostsFor(shards)
                         .forEach((shard, address) -> homes.put(shard.toString(), regions.get(address))));
         return homes;
@@ -128,99 +132,102 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     public Future<Set<String>> rebalance(
             Map<ActorRef, IndexedSeq<String>> currentShardAllocations, Set<String> rebalanceInProgress) {
         CurrentClusterState state = cluster.state();
-        SortedMap<String, Collection<ShardId>> hosted = hosted(onHosts(state, currentShardAllocations));
-        List<Peer> peers = peers(state, typeName, hosted.keySet());
-        SortedSet<ShardId> due = placement(hosted.keySet(), peers)
-                .map(placement -> moves.due(placement, hosted, shardIds(rebalanceInProgress), peers))
+        SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, currentShardAllocations));
+        List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
+        SortedSet<ShardId> due = placementFor(hosted.keySet(), peers)
+                .map(placement -> policy.shardsToMove(placement, hosted, parseShardIds(rebalanceInProgress), peers))
                 .orElseGet(TreeSet::new);
         if (due.isEmpty()) {
             return Futures.successful(Set.of());
         }
-        SortedMap<String, SortedSet<ShardId>> leaving = new TreeMap<>();
+        SortedMap<String, SortedSet<ShardId>> dueByAddress = new TreeMap<>();
         hosted.forEach((address, shards) -> {
-            SortedSet<ShardId> some = new TreeSet<>(shards);
-            some.retainAll(due);
-            if (!some.isEmpty()) {
-                leaving.put(address, some);
+            SortedSet<ShardId> dueOnHost = new TreeSet<>(shards);
+            dueOnHost.retainAll(due);
+            if (!dueOnHost.isEmpty()) {
+                dueByAddress.put(address, dueOnHost);
             }
         });
-        return FutureConverters.asScala(handOffs.apply(leaving)
-                .thenApply(atRest -> atRest.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet())));
+        return FutureConverters.asScala(prepareHandOffs
+                .apply(dueByAddress)
+                .thenApply(
+                        quiesced -> quiesced.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet())));
     }
 
     /** Without the regions of members that only coordinate the type. */
-    private Map<ActorRef, IndexedSeq<String>> onHosts(
+    private Map<ActorRef, IndexedSeq<String>> regionsOfHosts(
             CurrentClusterState state, Map<ActorRef, IndexedSeq<String>> allocations) {
-        Set<String> others = new TreeSet<>();
+        Set<String> nonHostAddresses = new TreeSet<>();
         state.getMembers().forEach(member -> {
-            if (!TypeRoles.isHost(member.getRoles(), typeName)) {
-                others.add(hostAndPort(member.address()));
+            if (!TypeRoles.hostsType(member.getRoles(), typeName)) {
+                nonHostAddresses.add(hostAndPort(member.address()));
             }
         });
-        Map<ActorRef, IndexedSeq<String>> onHosts = new TreeMap<>(allocations);
-        onHosts.keySet().removeIf(region -> others.contains(addressOf(region)));
-        return onHosts;
+        Map<ActorRef, IndexedSeq<String>> hostRegions = new TreeMap<>(allocations);
+        hostRegions.keySet().removeIf(region -> nonHostAddresses.contains(addressOf(region)));
+        return hostRegions;
     }
 
-    private SortedMap<String, Collection<ShardId>> hosted(Map<ActorRef, IndexedSeq<String>> allocations) {
+    private SortedMap<String, Collection<ShardId>> shardsByAddress(Map<ActorRef, IndexedSeq<String>> allocations) {
         SortedMap<String, Collection<ShardId>> hosted = new TreeMap<>();
         allocations.forEach((region, shards) -> hosted.computeIfAbsent(addressOf(region), address -> new ArrayList<>())
-                .addAll(shardIds(CollectionConverters.asJava(shards))));
+                .addAll(parseShardIds(CollectionConverters.asJava(shards))));
         return hosted;
     }
 
     /** Answers as last time when nothing has changed: a cluster that starts asks once for each of its shards, and a quiet one every second. */
-    private Optional<Placement> placement(Set<String> registered, List<Peer> peers) {
-        Answered known = last;
-        if (known == null || !known.registered.equals(registered) || !known.peers.equals(peers)) {
-            known = new Answered(new TreeSet<>(registered), peers, moves.placement(registered, peers));
-            last = known;
+    private Optional<HomePlacement> placementFor(Set<String> registered, List<PlacementMember> peers) {
+        CachedPlacement cached = cachedPlacement;
+        if (cached == null || !cached.registered.equals(registered) || !cached.peers.equals(peers)) {
+            cached = new CachedPlacement(new TreeSet<>(registered), peers, policy.computePlacement(registered, peers));
+            cachedPlacement = cached;
         }
-        return known.placement;
+        return cached.placement;
     }
 
     /**
      * The members that host the type, as placement sees them. The release of the last one that came, and has a region to place shards on, is where a
      * rollout goes, also when that takes a release back.
      */
-    static List<Peer> peers(CurrentClusterState state, String typeName, Set<String> registered) {
+    static List<PlacementMember> hostingMembers(CurrentClusterState state, String typeName, Set<String> registered) {
         Set<Member> unreachable = state.getUnreachable();
         List<Member> members = new ArrayList<>();
         state.getMembers().forEach(member -> {
-            if (TypeRoles.isHost(member.getRoles(), typeName)) {
+            if (TypeRoles.hostsType(member.getRoles(), typeName)) {
                 members.add(member);
             }
         });
-        Optional<String> latest = members.stream()
+        Optional<String> latestRelease = members.stream()
                 .filter(member -> isUp(member) && !unreachable.contains(member))
                 .filter(member -> registered.contains(hostAndPort(member.address())))
                 .max(Comparator.comparingInt(Member::upNumber))
                 .map(ConsistentHashAllocation::releaseOf);
         return members.stream()
-                .map(member -> new Peer(host(member), standing(member, unreachable, latest)))
+                .map(member -> new PlacementMember(toHost(member), eligibilityOf(member, unreachable, latestRelease)))
                 .sorted()
                 .toList();
     }
 
     /** A member whose roles contradict each other has refused to start its own regions, so its weight does not matter. */
-    private static Host host(Member member) {
+    private static PlacementHost toHost(Member member) {
         String address = hostAndPort(member.address());
         try {
-            return HostRoles.read(address, member.getRoles());
+            return HostRoles.parse(address, member.getRoles());
         } catch (IllegalArgumentException contradictory) {
-            return Host.at(address);
+            return PlacementHost.at(address);
         }
     }
 
-    private static Peer.Standing standing(Member member, Set<Member> unreachable, Optional<String> latest) {
+    private static PlacementMember.Eligibility eligibilityOf(
+            Member member, Set<Member> unreachable, Optional<String> latestRelease) {
         if (!isUp(member)) {
-            return Peer.Standing.CHANGING;
+            return PlacementMember.Eligibility.JOINING_OR_LEAVING;
         }
         if (unreachable.contains(member)) {
-            return Peer.Standing.UNREACHABLE;
+            return PlacementMember.Eligibility.UNREACHABLE;
         }
-        boolean isLatest = latest.map(releaseOf(member)::equals).orElse(true);
-        return isLatest ? Peer.Standing.SETTLED : Peer.Standing.OUTDATED;
+        boolean isLatest = latestRelease.map(releaseOf(member)::equals).orElse(true);
+        return isLatest ? PlacementMember.Eligibility.ELIGIBLE : PlacementMember.Eligibility.OUTDATED;
     }
 
     /** Two releases differ in the version that somebody has set, or in what their nodes understand, or both. */
@@ -230,10 +237,10 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
 
     /** It stays so while the whole cluster prepares for its shutdown: requests are still answered then. */
     private static boolean isUp(Member member) {
-        return UP.contains(member.status());
+        return UP_STATUSES.contains(member.status());
     }
 
-    private static SortedSet<ShardId> shardIds(Collection<String> names) {
+    private static SortedSet<ShardId> parseShardIds(Collection<String> names) {
         return names.stream().map(ShardId::parse).collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -248,5 +255,6 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         return address.getHost().orElseThrow() + ":" + address.getPort().orElseThrow();
     }
 
-    private record Answered(Set<String> registered, List<Peer> peers, Optional<Placement> placement) {}
+    private record CachedPlacement(
+            Set<String> registered, List<PlacementMember> peers, Optional<HomePlacement> placement) {}
 }

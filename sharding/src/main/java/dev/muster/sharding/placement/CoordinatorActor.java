@@ -51,7 +51,7 @@ import scala.runtime.BoxedUnit;
  * <ul>
  *   <li>The write that places one shard places all others that are wanted by then.
  *   <li>That a shard has stopped is written only together with its new home. A coordinator that follows before that starts it at the old one.
- *   <li>The shards of a leaving node go as its {@link Departure} says, and those of a lost one are placed without being asked for.
+ *   <li>The shards of a leaving node go as its {@link DrainSchedule} says, and those of a lost one are placed without being asked for.
  *   <li>It looks for the regions of members, instead of waiting for their next attempt to register.
  * </ul>
  *
@@ -59,24 +59,24 @@ import scala.runtime.BoxedUnit;
  * so that never holds what is still being written.
  */
 final class CoordinatorActor extends DDataShardCoordinator {
-    private static final Duration REPEAT = Duration.ofMillis(100);
+    private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
 
     private final ConsistentHashAllocation allocation;
-    private final ActorRef nobody =
+    private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
     /** Shards without a home that are to get one. */
-    private final Set<String> wanted = new HashSet<>();
+    private final Set<String> pendingShards = new HashSet<>();
 
-    private final Map<ActorRef, Departure> departures = new HashMap<>();
+    private final Map<ActorRef, DrainSchedule> drainSchedules = new HashMap<>();
     /** The homes that the write under way has beside the one that Pekko knows of. */
     private Map<String, ActorRef> batch = Map.of();
 
-    private enum NextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+    private enum DrainNextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
     /** A region that has ended, and the shards that it had. */
-    private record Lost(ActorRef region, List<String> shards) implements NoSerializationVerificationNeeded {}
+    private record RegionLost(ActorRef region, List<String> shards) implements NoSerializationVerificationNeeded {}
 
     CoordinatorActor(
             String typeName,
@@ -120,11 +120,11 @@ final class CoordinatorActor extends DDataShardCoordinator {
     @Override
     public PartialFunction<Object, BoxedUnit> active() {
         return ReceiveBuilder.create()
-                .match(Product.class, this::isRebalanceDuringDeparture, tick -> {})
-                .match(ClusterEvent.MemberUp.class, up -> lookForRegion(up.member()))
-                .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::register))
-                .matchEquals(NextGroup.INSTANCE, next -> moveNextGroups())
-                .match(Lost.class, this::endHandOffs)
+                .match(Product.class, this::isRebalanceTickDuringDrain, tick -> {})
+                .match(ClusterEvent.MemberUp.class, up -> identifyRegion(up.member()))
+                .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::registerRegion))
+                .matchEquals(DrainNextGroup.INSTANCE, next -> drainNextGroups())
+                .match(RegionLost.class, this::notifyRebalanceWorkers)
                 .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
                 .match(ShardRegion.StartEntityAck.class, started -> {})
                 .build()
@@ -133,12 +133,12 @@ final class CoordinatorActor extends DDataShardCoordinator {
     }
 
     /** A node that leaves is still up, and would seem to be short of shards. The class of Pekko's tick is private. */
-    private boolean isRebalanceDuringDeparture(Product message) {
+    private boolean isRebalanceTickDuringDrain(Product message) {
         return gracefulShutdownInProgress().nonEmpty()
                 && message.productPrefix().equals("RebalanceTick");
     }
 
-    private void lookForRegion(Member member) {
+    private void identifyRegion(Member member) {
         if (member.dataCenter().equals(cluster().selfDataCenter())) {
             String region = self().path()
                     .parent() // the singleton
@@ -150,7 +150,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         }
     }
 
-    private void register(ActorRef region) {
+    private void registerRegion(ActorRef region) {
         if (!aliveRegions().contains(region)) {
             self().tell(new ShardCoordinator$Internal$Register(region), region);
         }
@@ -160,7 +160,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     public boolean handleGetShardHome(String shard) {
         boolean isHandled = super.handleGetShardHome(shard);
         if (!isHandled) {
-            wanted.add(shard);
+            pendingShards.add(shard);
         }
         return isHandled;
     }
@@ -168,21 +168,21 @@ final class CoordinatorActor extends DDataShardCoordinator {
     @Override
     public <E extends ShardCoordinator$Internal$DomainEvent> void update(E event, Function1<E, BoxedUnit> apply) {
         if (event instanceof ShardCoordinator$Internal$ShardHomeDeallocated stopped) {
-            wanted.add(stopped.shard());
+            pendingShards.add(stopped.shard());
             apply.apply(event);
-            self().tell(NextGroup.INSTANCE, self());
+            self().tell(DrainNextGroup.INSTANCE, self());
         } else if (event instanceof ShardCoordinator$Internal$ShardHomeAllocated first) {
-            batch = batchWith(first);
-            write(event, apply, () -> placed(first));
+            batch = allocateBatchWith(first);
+            updateThen(event, apply, () -> onBatchWritten(first));
         } else if (event instanceof ShardCoordinator$Internal$ShardRegionTerminated ended) {
-            Lost lost = new Lost(ended.region(), shardsOf(ended.region()));
-            write(event, apply, () -> place(lost));
+            RegionLost regionLost = new RegionLost(ended.region(), shardsOf(ended.region()));
+            updateThen(event, apply, () -> reallocateShards(regionLost));
         } else {
             super.update(event, apply);
         }
     }
 
-    private <E extends ShardCoordinator$Internal$DomainEvent> void write(
+    private <E extends ShardCoordinator$Internal$DomainEvent> void updateThen(
             E event, Function1<E, BoxedUnit> apply, Runnable afterwards) {
         super.update(event, written -> {
             apply.apply(written);
@@ -192,28 +192,28 @@ final class CoordinatorActor extends DDataShardCoordinator {
     }
 
     /** Where entities are remembered, Pekko stores each shard when it is first placed; only those that it has stored can join a batch. */
-    private Map<String, ActorRef> batchWith(ShardCoordinator$Internal$ShardHomeAllocated first) {
+    private Map<String, ActorRef> allocateBatchWith(ShardCoordinator$Internal$ShardHomeAllocated first) {
         ShardCoordinator$Internal$State table = state().updated(first);
-        Map<ActorRef, IndexedSeq<String>> staying = staying(table);
+        Map<ActorRef, IndexedSeq<String>> eligible = eligibleRegions(table);
         Set<String> shards = new HashSet<>(asJava(table.unallocatedShards()));
         if (!table.rememberEntities()) {
-            shards.addAll(wanted);
-            shards.addAll(allocation.neededSoon(staying));
+            shards.addAll(pendingShards);
+            shards.addAll(allocation.shardsToPreallocate(eligible));
         }
         shards.removeIf(
                 shard -> table.shards().contains(shard) || rebalanceInProgress().contains(shard));
-        return allocation.allocateShards(shards, staying);
+        return allocation.allocateShards(shards, eligible);
     }
 
     /** The regions that may be given shards, with those that they have. */
-    private Map<ActorRef, IndexedSeq<String>> staying(ShardCoordinator$Internal$State table) {
+    private Map<ActorRef, IndexedSeq<String>> eligibleRegions(ShardCoordinator$Internal$State table) {
         Map<ActorRef, IndexedSeq<String>> regions = new HashMap<>(asJava(table.regions()));
         regions.keySet().removeAll(asJava(gracefulShutdownInProgress()));
         regions.keySet().removeAll(asJava(regionTerminationInProgress()));
         return regions;
     }
 
-    /** Pekko writes its table with the event applied, and again after each time-out. */
+    /** Pekko writes its table with the event applied, and again after each timeout. */
     @Override
     public void sendCoordinatorStateUpdate(ShardCoordinator$Internal$DomainEvent event) {
         ShardCoordinator$Internal$State written = state();
@@ -228,61 +228,63 @@ final class CoordinatorActor extends DDataShardCoordinator {
     }
 
     /** The write has succeeded. Each shard's owner actor is started, as its entities may have something due that nobody asks for. */
-    private void placed(ShardCoordinator$Internal$ShardHomeAllocated first) {
+    private void onBatchWritten(ShardCoordinator$Internal$ShardHomeAllocated first) {
         applyBatch();
         Map<String, ActorRef> homes = new HashMap<>(batch);
         homes.put(first.shard(), first.region());
         batch = Map.of();
-        announce(homes);
+        broadcastHomes(homes);
         homes.forEach((shard, region) -> {
-            if (wanted.remove(shard) || state().rememberEntities()) {
+            if (pendingShards.remove(shard) || state().rememberEntities()) {
                 region.tell(new ShardRegion.StartEntity(shard), self());
             }
         });
     }
 
     /** A region starts the shards that it hears to be its own. One that misses this asks when it needs to know. */
-    private void announce(Map<String, ActorRef> homes) {
+    private void broadcastHomes(Map<String, ActorRef> homes) {
         Map<ActorRef, List<String>> byRegion = new HashMap<>();
         homes.forEach((shard, region) ->
                 byRegion.computeIfAbsent(region, any -> new ArrayList<>()).add(shard));
         Map<ActorRef, Seq<String>> table = new HashMap<>();
         byRegion.forEach((region, shards) -> table.put(region, asScala(shards).toList()));
-        Object news = new ShardCoordinator$Internal$ShardHomes(scala.collection.immutable.Map.from(asScala(table)));
-        asJava(state().regions()).keySet().forEach(region -> region.tell(news, self()));
+        Object message = new ShardCoordinator$Internal$ShardHomes(scala.collection.immutable.Map.from(asScala(table)));
+        asJava(state().regions()).keySet().forEach(region -> region.tell(message, self()));
     }
 
-    private void place(Lost lost) {
-        wanted.addAll(lost.shards());
-        lost.shards().forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), nobody));
-        endHandOffs(lost);
+    private void reallocateShards(RegionLost regionLost) {
+        pendingShards.addAll(regionLost.shards());
+        regionLost.shards().forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), ignoreRef));
+        notifyRebalanceWorkers(regionLost);
     }
 
     /** A hand-off that has just begun takes the end of its shard's region for an acknowledgement, and would wait a minute to hear more of that. */
-    private void endHandOffs(Lost lost) {
-        if (lost.shards().stream().anyMatch(rebalanceInProgress()::contains)) {
-            Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(lost.region());
+    private void notifyRebalanceWorkers(RegionLost regionLost) {
+        if (regionLost.shards().stream().anyMatch(rebalanceInProgress()::contains)) {
+            Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(regionLost.region());
             asJava(rebalanceWorkers()).forEach(worker -> worker.tell(ended, self()));
-            timers().startSingleTimer(lost, lost, DurationConverters.toScala(REPEAT));
+            timers().startSingleTimer(regionLost, regionLost, DurationConverters.toScala(NOTIFY_RETRY_INTERVAL));
         }
     }
 
     /** When nobody stays, nobody is served better by a slow pace. */
     @Override
     public void shutdownShards(ActorRef region, scala.collection.immutable.Set<String> shards) {
-        if (staying(state()).isEmpty()) {
+        if (eligibleRegions(state()).isEmpty()) {
             super.shutdownShards(region, shards);
             return;
         }
-        departures.put(region, new Departure(shards.size(), System.nanoTime()));
-        timers().startSingleTimer(region, NextGroup.INSTANCE, DurationConverters.toScala(Departure.PATIENCE));
-        moveNextGroups();
+        drainSchedules.put(region, new DrainSchedule(shards.size(), System.nanoTime()));
+        timers().startSingleTimer(
+                        region, DrainNextGroup.INSTANCE, DurationConverters.toScala(DrainSchedule.PACING_TIMEOUT));
+        drainNextGroups();
     }
 
-    private void moveNextGroups() {
-        departures.keySet().retainAll(asJava(gracefulShutdownInProgress()));
-        departures.forEach((region, departure) -> {
-            List<String> group = departure.next(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
+    private void drainNextGroups() {
+        drainSchedules.keySet().retainAll(asJava(gracefulShutdownInProgress()));
+        drainSchedules.forEach((region, schedule) -> {
+            List<String> group =
+                    schedule.nextGroup(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
             super.shutdownShards(region, asScala(group).toSet());
         });
     }

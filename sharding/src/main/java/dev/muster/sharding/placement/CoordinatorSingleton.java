@@ -30,9 +30,9 @@ import scala.jdk.javaapi.DurationConverters;
  */
 public final class CoordinatorSingleton {
     /** The releases whose coordinator ours is written for. */
-    private static final String PEKKO = "1.7.";
+    private static final String SUPPORTED_PEKKO_VERSION_PREFIX = "1.7.";
 
-    private static final int MOST_BACKOFFS = 5;
+    private static final int MAX_BACKOFF_FACTOR = 5;
     private static final double JITTER = 0.2;
 
     private CoordinatorSingleton() {}
@@ -41,18 +41,18 @@ public final class CoordinatorSingleton {
      * Starts the singleton of an entity type, then its region, and returns that. Pekko's own coordinator serves with another release of Pekko, and where
      * the application has given Pekko's sharding a role or another store.
      */
-    public static ActorRef startBefore(
-            Supplier<ActorRef> region,
+    public static ActorRef startWithRegion(
+            Supplier<ActorRef> startRegion,
             ActorSystem system,
             String typeName,
             ClusterShardingSettings settings,
             ConsistentHashAllocation allocation) {
-        if (!Version.current().startsWith(PEKKO)
+        if (!Version.current().startsWith(SUPPORTED_PEKKO_VERSION_PREFIX)
                 || settings.role().isDefined()
                 || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
-            return region.get();
+            return startRegion.get();
         }
-        ActorCell guardian = guardian(system);
+        ActorCell guardian = awaitGuardian(system);
         CompletableFuture<ActorRef> replicator = new CompletableFuture<>();
         int majorityMinCap =
                 system.settings().config().getInt("pekko.cluster.sharding.distributed-data.majority-min-cap");
@@ -60,24 +60,25 @@ public final class CoordinatorSingleton {
                 CoordinatorActor.class,
                 () -> new CoordinatorActor(typeName, settings, allocation, replicator.join(), majorityMinCap));
         guardian.attachChild(
-                singleton(coordinator, settings).withDispatcher(guardian.props().dispatcher()),
+                singletonProps(coordinator, settings)
+                        .withDispatcher(guardian.props().dispatcher()),
                 URLEncoder.encode(typeName, StandardCharsets.UTF_8) + "Coordinator",
                 true);
         try {
-            return region.get();
+            return startRegion.get();
         } finally {
             replicator.complete(guardian.getSingleChild("replicator")); // comes with the first region
         }
     }
 
-    private static Props singleton(Props coordinator, ClusterShardingSettings settings) {
+    private static Props singletonProps(Props coordinator, ClusterShardingSettings settings) {
         Object terminate = ShardCoordinator$Internal$Terminate$.MODULE$;
         Duration backoff = DurationConverters.toJava(settings.tuningParameters().coordinatorFailureBackoff());
         Props supervised = BackoffSupervisor.props(BackoffOpts.onStop(
                         coordinator.withDeploy(Deploy.local()),
                         "coordinator",
                         backoff,
-                        backoff.multipliedBy(MOST_BACKOFFS),
+                        backoff.multipliedBy(MAX_BACKOFF_FACTOR),
                         JITTER)
                 .withFinalStopMessage(terminate::equals));
         ClusterSingletonManagerSettings singleton =
@@ -89,20 +90,21 @@ public final class CoordinatorSingleton {
     }
 
     /** Pekko starts it on first use; it can have children once it answers. */
-    private static ActorCell guardian(ActorSystem system) {
+    private static ActorCell awaitGuardian(ActorSystem system) {
         try {
-            Method lazy = ClusterSharding.class.getDeclaredMethod("guardian");
-            lazy.setAccessible(true);
-            RepointableActorRef guardian = (RepointableActorRef) lazy.invoke(ClusterSharding.get(system));
-            Duration patience = DurationConverters.toJava(
+            Method accessor = ClusterSharding.class.getDeclaredMethod("guardian");
+            accessor.setAccessible(true);
+            RepointableActorRef guardian = (RepointableActorRef) accessor.invoke(ClusterSharding.get(system));
+            Duration timeout = DurationConverters.toJava(
                     system.settings().CreationTimeout().duration());
-            Patterns.ask(guardian, new Identify(0), patience)
+            Patterns.ask(guardian, new Identify(0), timeout)
                     .toCompletableFuture()
                     .join();
             // Unlike underlying(), this is set before the first message is handled.
             return (ActorCell) guardian.lookup();
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot reach the guardian of Pekko " + Version.current(), e);
+            throw new IllegalStateException(
+                    "Failed to access the cluster sharding guardian of Pekko " + Version.current(), e);
         }
     }
 }

@@ -18,7 +18,7 @@ public record ShardId(int number) implements Comparable<ShardId> {
         if (shards < 1) {
             throw new IllegalArgumentException("shards must be at least 1, was " + shards);
         }
-        return new ShardId((int) Long.remainderUnsigned(XxHash64.of(entityId), shards));
+        return new ShardId((int) Long.remainderUnsigned(XxHash64.hash(entityId), shards));
     }
 
     /**

@@ -17,40 +17,41 @@ import java.util.TreeSet;
  * role is of a release that did not say it yet, and hosts the types of all others.
  */
 public final class TypeRoles {
-    private static final String HOSTS = ReleaseRoles.HOSTS;
-    private static final String REMEMBERS = MembershipView.OWN_ROLES + "remembers:";
+    private static final String HOSTS_PREFIX = ReleaseRoles.HOSTS_PREFIX;
+    private static final String REMEMBERS_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "remembers:";
 
     private TypeRoles() {}
 
     /** The roles of a member that hosts {@code types}: they belong into {@code pekko.cluster.roles}. */
-    public static SortedSet<String> of(Collection<EntityType<?>> types) {
+    public static SortedSet<String> toRoles(Collection<EntityType<?>> types) {
         SortedSet<String> roles = new TreeSet<>();
         for (EntityType<?> type : types) {
-            roles.add((type.settings().remember() == Remember.ENTITIES ? REMEMBERS : HOSTS) + type.name());
+            roles.add(
+                    (type.settings().remember() == Remember.ENTITIES ? REMEMBERS_PREFIX : HOSTS_PREFIX) + type.name());
         }
         if (roles.isEmpty()) {
-            roles.add(HOSTS);
+            roles.add(HOSTS_PREFIX);
         }
         return Collections.unmodifiableSortedSet(roles);
     }
 
     /** The entity types that a member with {@code roles} says it hosts, by name. */
-    public static SortedMap<String, Remember> read(Collection<String> roles) {
+    public static SortedMap<String, Remember> parse(Collection<String> roles) {
         SortedMap<String, Remember> types = new TreeMap<>();
         for (String role : roles) {
-            if (role.startsWith(REMEMBERS)) {
-                types.put(role.substring(REMEMBERS.length()), Remember.ENTITIES);
-            } else if (role.startsWith(HOSTS) && !role.equals(HOSTS)) {
-                types.put(role.substring(HOSTS.length()), Remember.NOTHING);
+            if (role.startsWith(REMEMBERS_PREFIX)) {
+                types.put(role.substring(REMEMBERS_PREFIX.length()), Remember.ENTITIES);
+            } else if (role.startsWith(HOSTS_PREFIX) && !role.equals(HOSTS_PREFIX)) {
+                types.put(role.substring(HOSTS_PREFIX.length()), Remember.NOTHING);
             }
         }
         return Collections.unmodifiableSortedMap(types);
     }
 
     /** Whether a member with {@code roles} hosts a type. */
-    public static boolean isHost(Collection<String> roles, String typeName) {
-        return roles.contains(HOSTS + typeName)
-                || roles.contains(REMEMBERS + typeName)
-                || roles.stream().noneMatch(role -> role.startsWith(HOSTS) || role.startsWith(REMEMBERS));
+    public static boolean hostsType(Collection<String> roles, String typeName) {
+        return roles.contains(HOSTS_PREFIX + typeName)
+                || roles.contains(REMEMBERS_PREFIX + typeName)
+                || roles.stream().noneMatch(role -> role.startsWith(HOSTS_PREFIX) || role.startsWith(REMEMBERS_PREFIX));
     }
 }

@@ -26,15 +26,15 @@ public final class XxHash64 {
     private XxHash64() {}
 
     /** The hash of {@code text} in UTF-8. */
-    public static long of(String text) {
-        return of(text.getBytes(StandardCharsets.UTF_8));
+    public static long hash(String text) {
+        return hash(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The hash of {@code input}. */
-    public static long of(byte[] input) {
+    public static long hash(byte[] input) {
         int stripesEnd = input.length - input.length % STRIPE_BYTES;
-        long start = stripesEnd > 0 ? stripes(input, stripesEnd) : PRIME_5;
-        return avalanche(tail(start + input.length, input, stripesEnd));
+        long start = stripesEnd > 0 ? hashStripes(input, stripesEnd) : PRIME_5;
+        return avalanche(hashTail(start + input.length, input, stripesEnd));
     }
 
     /** Spreads every bit of {@code hash} over all the others. */
@@ -44,16 +44,16 @@ public final class XxHash64 {
         return mixed ^ (mixed >>> 32);
     }
 
-    private static long stripes(byte[] input, int end) {
+    private static long hashStripes(byte[] input, int end) {
         long first = FIRST_LANE;
         long second = PRIME_2;
         long third = 0;
         long fourth = -PRIME_1;
-        for (int at = 0; at < end; at += STRIPE_BYTES) {
-            first = round(first, eight(input, at));
-            second = round(second, eight(input, at + 8));
-            third = round(third, eight(input, at + 16));
-            fourth = round(fourth, eight(input, at + 24));
+        for (int offset = 0; offset < end; offset += STRIPE_BYTES) {
+            first = round(first, readLong(input, offset));
+            second = round(second, readLong(input, offset + 8));
+            third = round(third, readLong(input, offset + 16));
+            fourth = round(fourth, readLong(input, offset + 24));
         }
         long merged = Long.rotateLeft(first, 1)
                 + Long.rotateLeft(second, 7)
@@ -65,18 +65,18 @@ public final class XxHash64 {
         return merge(merged, fourth);
     }
 
-    private static long tail(long start, byte[] input, int from) {
+    private static long hashTail(long start, byte[] input, int from) {
         long hash = start;
-        int at = from;
-        for (; at + 8 <= input.length; at += 8) {
-            hash = Long.rotateLeft(hash ^ round(0, eight(input, at)), 27) * PRIME_1 + PRIME_4;
+        int offset = from;
+        for (; offset + 8 <= input.length; offset += 8) {
+            hash = Long.rotateLeft(hash ^ round(0, readLong(input, offset)), 27) * PRIME_1 + PRIME_4;
         }
-        if (at + 4 <= input.length) {
-            hash = Long.rotateLeft(hash ^ (four(input, at) * PRIME_1), 23) * PRIME_2 + PRIME_3;
-            at += 4;
+        if (offset + 4 <= input.length) {
+            hash = Long.rotateLeft(hash ^ (readUnsignedInt(input, offset) * PRIME_1), 23) * PRIME_2 + PRIME_3;
+            offset += 4;
         }
-        for (; at < input.length; at++) {
-            hash = Long.rotateLeft(hash ^ ((input[at] & 0xFFL) * PRIME_5), 11) * PRIME_1;
+        for (; offset < input.length; offset++) {
+            hash = Long.rotateLeft(hash ^ ((input[offset] & 0xFFL) * PRIME_5), 11) * PRIME_1;
         }
         return hash;
     }
@@ -89,11 +89,11 @@ public final class XxHash64 {
         return (hash ^ round(0, accumulator)) * PRIME_1 + PRIME_4;
     }
 
-    private static long eight(byte[] input, int at) {
-        return (long) LONGS.get(input, at);
+    private static long readLong(byte[] input, int offset) {
+        return (long) LONGS.get(input, offset);
     }
 
-    private static long four(byte[] input, int at) {
-        return Integer.toUnsignedLong((int) INTS.get(input, at));
+    private static long readUnsignedInt(byte[] input, int offset) {
+        return Integer.toUnsignedLong((int) INTS.get(input, offset));
     }
 }

@@ -5,11 +5,11 @@ import java.util.concurrent.CompletionStage;
 /** Where the contract is kept. Thread safe. */
 interface ContractStore {
     /** A contract as it was read. */
-    record Found(long revision, Contract contract) {}
+    record StoredContract(long revision, ReleaseContract contract) {}
 
     /** Reads it; from then on only whoever has read it last can replace it. */
-    CompletionStage<Found> read();
+    CompletionStage<StoredContract> read();
 
     /** Replaces what was read; fails if somebody else has read or replaced it meanwhile. */
-    CompletionStage<?> replace(Found found, Contract next);
+    CompletionStage<?> replace(StoredContract previous, ReleaseContract next);
 }

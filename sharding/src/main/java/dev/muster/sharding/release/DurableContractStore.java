@@ -1,7 +1,7 @@
 package dev.muster.sharding.release;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +13,7 @@ import org.apache.pekko.actor.ActorSystem;
 /** Keeps the contract where entities keep their states, under a name that none of them can have. Thread safe. */
 final class DurableContractStore implements ContractStore {
     private static final String PERSISTENCE_ID = "muster contract|";
-    private static final String FORM = "contract";
+    private static final String WIRE_NAME = "contract";
 
     private final ActorSystem system;
 
@@ -22,28 +22,31 @@ final class DurableContractStore implements ContractStore {
     }
 
     @Override
-    public CompletionStage<Found> read() {
-        return TypeStorage.states(system)
+    public CompletionStage<StoredContract> read() {
+        return TypeStorage.durableStateStore(system)
                 .getObject(PERSISTENCE_ID)
-                .thenApply(stored -> new Found(
+                .thenApply(stored -> new StoredContract(
                         stored.revision(),
-                        stored.value().map(DurableContractStore::contractIn).orElse(Contract.NONE)));
+                        stored.value().map(DurableContractStore::decodeContract).orElse(ReleaseContract.EMPTY)));
     }
 
     @Override
-    public CompletionStage<?> replace(Found found, Contract next) {
+    public CompletionStage<?> replace(StoredContract previous, ReleaseContract next) {
         byte[] text = String.join("\n", next.toText()).getBytes(StandardCharsets.UTF_8);
-        return TypeStorage.states(system)
+        return TypeStorage.durableStateStore(system)
                 .upsertObject(
-                        PERSISTENCE_ID, found.revision() + 1, new StoredState(new Encoded(FORM, new Cbor(text))), "");
+                        PERSISTENCE_ID,
+                        previous.revision() + 1,
+                        new StoredState(new EncodedValue(WIRE_NAME, new Cbor(text))),
+                        "");
     }
 
-    private static Contract contractIn(Object value) {
-        if (value instanceof StoredState stored && stored.state().name().equals(FORM)) {
+    private static ReleaseContract decodeContract(Object value) {
+        if (value instanceof StoredState stored && stored.state().name().equals(WIRE_NAME)) {
             List<String> text =
                     Arrays.asList(new String(stored.state().cbor().bytes(), StandardCharsets.UTF_8).split("\n", -1));
-            return Contract.ofText(text);
+            return ReleaseContract.parse(text);
         }
-        throw new IllegalStateException("the store's contract is a " + value.getClass());
+        throw new IllegalStateException("The stored release contract has an unexpected type: " + value.getClass());
     }
 }

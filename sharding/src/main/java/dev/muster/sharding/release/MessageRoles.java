@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
  * frame, and know no messages that come in pieces.
  */
 public final class MessageRoles {
-    private static final String TAKES = MembershipView.OWN_ROLES + "takes:";
-    private static final Pattern BYTES = Pattern.compile(TAKES + "([0-9]{1,9})");
+    private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";
+    private static final Pattern LIMIT_PATTERN = Pattern.compile(LIMIT_PREFIX + "([0-9]{1,9})");
 
     /** The role of a member that knows messages which entities store before they send them, and reminders. */
-    public static final String STORED_MESSAGES = MembershipView.OWN_ROLES + "stored-messages";
+    public static final String STORED_MESSAGES = MembershipView.INTERNAL_ROLE_PREFIX + "stored-messages";
 
     /** The role of a member that reads such messages and reminders with a trace context, too. */
-    public static final String STORED_TRACES = MembershipView.OWN_ROLES + "stored-traces";
+    public static final String STORED_TRACES = MembershipView.INTERNAL_ROLE_PREFIX + "stored-traces";
 
     private MessageRoles() {}
 
@@ -28,15 +28,15 @@ public final class MessageRoles {
      *
      * @throws IllegalArgumentException if {@code muster.largest-message} is out of range
      */
-    public static String of(Config config) {
-        return TAKES + MessageLimit.of(config).bytes();
+    public static String limitRole(Config config) {
+        return LIMIT_PREFIX + MessageLimit.fromConfig(config).bytes();
     }
 
     /** How many bytes a message to a member with these roles may have; 0 if it does not say it. */
-    public static int largest(Collection<String> roles) {
+    public static int maxMessageBytes(Collection<String> roles) {
         return roles.stream()
-                .filter(role -> role.startsWith(TAKES))
-                .map(BYTES::matcher)
+                .filter(role -> role.startsWith(LIMIT_PREFIX))
+                .map(LIMIT_PATTERN::matcher)
                 .filter(Matcher::matches)
                 .mapToInt(bytes -> Integer.parseInt(bytes.group(1)))
                 .findFirst()

@@ -21,21 +21,21 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.slf4j.Logger;
 
-/** Watches of which releases the members are, and settles the contract when {@link Watch} says so. */
+/** Watches of which releases the members are, and settles the contract when {@link RolloutTracker} says so. */
 final class ReleaseActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(ReleaseActor.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
 
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final NodeLease lease = NodeLease.of(Adapter.toTyped(getContext().getSystem()));
-    private final Watch watch = new Watch();
+    private final RolloutTracker tracker = new RolloutTracker();
 
     /** The protocol hash of each member of another release. It follows the events, because the cluster's state may lag behind them. */
-    private final Map<UniqueAddress, String> announced = new HashMap<>();
+    private final Map<UniqueAddress, String> otherReleaseHashes = new HashMap<>();
 
-    private final Releases releases;
+    private final ReleaseManager releaseManager;
     private final String protocolHash;
-    private final boolean isHeld;
+    private final boolean keepRollback;
     private boolean isSettling;
     private boolean isReloading;
 
@@ -47,26 +47,26 @@ final class ReleaseActor extends AbstractActorWithTimers {
     }
 
     /** What came of an attempt to settle. */
-    private record Settled(boolean isDone) {}
+    private record SettleResult(boolean isSuccess) {}
 
     /** The contract was read again, or could not be. */
-    private record Reloaded(boolean isDone) {}
+    private record ReloadResult(boolean isSuccess) {}
 
-    private ReleaseActor(Releases releases, String protocolHash, boolean isHeld) {
-        this.releases = releases;
+    private ReleaseActor(ReleaseManager releaseManager, String protocolHash, boolean keepRollback) {
+        this.releaseManager = releaseManager;
         this.protocolHash = protocolHash;
-        this.isHeld = isHeld;
+        this.keepRollback = keepRollback;
     }
 
-    /** Settles nothing while {@code isHeld}. */
-    static Props props(Releases releases, String protocolHash, boolean isHeld) {
-        return Props.create(ReleaseActor.class, () -> new ReleaseActor(releases, protocolHash, isHeld));
+    /** Settles nothing while {@code keepRollback}. */
+    static Props props(ReleaseManager releaseManager, String protocolHash, boolean keepRollback) {
+        return Props.create(ReleaseActor.class, () -> new ReleaseActor(releaseManager, protocolHash, keepRollback));
     }
 
     @Override
     public void preStart() {
         cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), MemberEvent.class);
-        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, INTERVAL);
+        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, TICK_INTERVAL);
     }
 
     @Override
@@ -77,103 +77,107 @@ final class ReleaseActor extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(MemberRemoved.class, this::removed)
-                .match(MemberEvent.class, this::changed)
-                .match(Reloaded.class, this::reloaded)
-                .matchEquals(Tick.INSTANCE, tick -> tick())
-                .match(Settled.class, this::settled)
+                .match(MemberRemoved.class, this::onMemberRemoved)
+                .match(MemberEvent.class, this::onMemberEvent)
+                .match(ReloadResult.class, this::onReloadResult)
+                .matchEquals(Tick.INSTANCE, tick -> onTick())
+                .match(SettleResult.class, this::onSettleResult)
                 .build();
     }
 
-    private void removed(MemberRemoved event) {
-        announced.remove(event.member().uniqueAddress());
-        boolean isOther = ReleaseRoles.differ(event.member().getRoles(), protocolHash);
-        if (isOther && event.previousStatus().equals(MemberStatus.down())) {
-            watch.dies(System.nanoTime());
+    private void onMemberRemoved(MemberRemoved event) {
+        otherReleaseHashes.remove(event.member().uniqueAddress());
+        boolean isOtherRelease = ReleaseRoles.isOtherRelease(event.member().getRoles(), protocolHash);
+        if (isOtherRelease && event.previousStatus().equals(MemberStatus.down())) {
+            tracker.onOtherMemberDied(System.nanoTime());
         }
-        look();
+        refreshRolloutState();
     }
 
-    private void changed(MemberEvent event) {
+    private void onMemberEvent(MemberEvent event) {
         MemberStatus status = event.member().status();
-        if (ReleaseRoles.differ(event.member().getRoles(), protocolHash)
+        if (ReleaseRoles.isOtherRelease(event.member().getRoles(), protocolHash)
                 && (status.equals(MemberStatus.joining()) || status.equals(MemberStatus.up()))) {
             needsReload = true;
-            announced.put(
+            otherReleaseHashes.put(
                     event.member().uniqueAddress(),
                     ReleaseRoles.protocolHash(event.member().getRoles()));
         }
-        look();
+        refreshRolloutState();
     }
 
-    private void reloaded(Reloaded outcome) {
+    private void onReloadResult(ReloadResult result) {
         isReloading = false;
-        needsReload |= !outcome.isDone();
-        if (outcome.isDone()) {
-            look();
+        needsReload |= !result.isSuccess();
+        if (result.isSuccess()) {
+            refreshRolloutState();
         }
     }
 
     /** Reads the contract once for each new member of an unknown release. Older versions of Muster never add their protocol. */
-    private void followMembers() {
-        boolean areKnown = releases.setMembers(Set.copyOf(announced.values()));
+    private void updateMemberReleases() {
+        boolean areKnown = releaseManager.setMemberHashes(Set.copyOf(otherReleaseHashes.values()));
         needsReload &= !areKnown;
         if (needsReload && !isReloading) {
             needsReload = false;
             isReloading = true;
             ActorRef self = getSelf();
-            CompletionStage<?> unused = releases.reloadJoined()
-                    .whenComplete((done, failure) -> self.tell(new Reloaded(failure == null), ActorRef.noSender()));
+            CompletionStage<?> unused = releaseManager
+                    .reloadJoinedReleases()
+                    .whenComplete((done, failure) -> self.tell(new ReloadResult(failure == null), ActorRef.noSender()));
         }
     }
 
-    private void look() {
-        followMembers();
-        boolean wasMixed = watch.isMixed();
-        watch.sees(hasOthers(cluster.state()), System.nanoTime());
-        if (watch.isMixed() && !wasMixed) {
-            LOG.info("members of two releases serve; what is stored can be read by both");
-            releases.mixed();
+    private void refreshRolloutState() {
+        updateMemberReleases();
+        boolean wasMixed = tracker.hasSeenOtherRelease();
+        tracker.onMembersObserved(hasMembersOfOtherRelease(cluster.state()), System.nanoTime());
+        if (tracker.hasSeenOtherRelease() && !wasMixed) {
+            LOG.info("Rollout in progress: members of two releases are running, and only data that both can "
+                    + "read is stored");
+            releaseManager.onOtherReleaseJoined();
         }
     }
 
-    private void tick() {
-        look();
-        boolean isOpen = releases.isUnsettled() && isAmongItsOwn() && !isHeld && !isSettling;
-        if (isOpen && watch.maySettle(releases.isNew(), System.nanoTime())) {
+    private void onTick() {
+        refreshRolloutState();
+        boolean canSettle =
+                releaseManager.isRolloutInProgress() && isSoleReleaseInCluster() && !keepRollback && !isSettling;
+        if (canSettle && tracker.canSettleContract(releaseManager.differsFromContract(), System.nanoTime())) {
             isSettling = true;
             ActorRef self = getSelf();
-            releases.settle(this::isAmongItsOwn).whenComplete((isDone, failure) -> {
+            releaseManager.settleContract(this::isSoleReleaseInCluster).whenComplete((isSuccess, failure) -> {
                 if (failure != null) {
-                    LOG.warn("the store's contract could not be settled; it is tried again", failure);
+                    LOG.warn("Failed to update the release contract at the end of the rollout; retrying", failure);
                 }
-                self.tell(new Settled(failure == null && isDone), ActorRef.noSender());
+                self.tell(new SettleResult(failure == null && isSuccess), ActorRef.noSender());
             });
         }
     }
 
-    private void settled(Settled outcome) {
+    private void onSettleResult(SettleResult result) {
         isSettling = false;
-        if (outcome.isDone()) {
-            watch.settled();
-            LOG.info("all members are of this release; what is stored from now on may need it");
+        if (result.isSuccess()) {
+            tracker.onContractSettled();
+            LOG.info("Rollout complete: all members run this release, and data stored from now on may be "
+                    + "unreadable by other releases");
         }
     }
 
     /** Whether all members are of this release. To one that leaves, or that has been removed without knowing it, it looks so too. */
-    private boolean isAmongItsOwn() {
+    private boolean isSoleReleaseInCluster() {
         CurrentClusterState state = cluster.state();
         for (Member member : state.getMembers()) {
             if (member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
-                return member.status().equals(MemberStatus.up()) && !hasOthers(state) && lease.isValid();
+                return member.status().equals(MemberStatus.up()) && !hasMembersOfOtherRelease(state) && lease.isValid();
             }
         }
         return false;
     }
 
-    private boolean hasOthers(CurrentClusterState state) {
+    private boolean hasMembersOfOtherRelease(CurrentClusterState state) {
         for (Member member : state.getMembers()) {
-            if (ReleaseRoles.differ(member.getRoles(), protocolHash)) {
+            if (ReleaseRoles.isOtherRelease(member.getRoles(), protocolHash)) {
                 return true;
             }
         }

@@ -1,9 +1,9 @@
 package dev.muster.sharding.release;
 
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.schema.Comparison;
-import dev.muster.sharding.schema.Finding;
-import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.schema.Incompatibility;
+import dev.muster.sharding.schema.SchemaComparison;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -19,62 +19,67 @@ public final class RolloutCheck {
     /**
      * Why the release with these protocols cannot follow a former one, a sentence each.
      *
-     * @param former the lines of the former protocol
+     * @param previousLines the lines of the former protocol
      */
-    public static List<String> forward(Collection<String> former, Collection<TypeProtocol> protocols) {
-        SortedMap<String, Forms> formerTypes = Forms.parse(former);
-        Set<String> sentences = new LinkedHashSet<>(contract(formerTypes).losses(protocols));
+    public static List<String> findRolloutProblems(
+            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
+        Set<String> problems = new LinkedHashSet<>(toContract(previousSchemas).findDataLosses(protocols));
         for (TypeProtocol protocol : protocols) {
-            Forms before = formerTypes.get(protocol.name());
-            if (before != null) {
-                Comparison fromBefore = new Comparison(before, protocol.forms(), protocol.statedNames()::contains);
-                Comparison toBefore = new Comparison(protocol.forms(), before, name -> true);
-                List<Finding> findings = new ArrayList<>(fromBefore.requests());
-                findings.addAll(fromBefore.replies());
-                toBefore.replies().stream()
-                        .filter(finding -> finding.severity() != Finding.Severity.LARGE_NUMBERS)
-                        .forEach(findings::add);
-                toBefore.requests().stream()
-                        .filter(finding -> finding.severity() == Finding.Severity.ALL)
-                        .forEach(findings::add);
-                findings.forEach(finding -> sentences.add(protocol.name() + ": " + finding));
-                sentences.addAll(waiting(before, protocol));
+            EntitySchema previous = previousSchemas.get(protocol.name());
+            if (previous != null) {
+                SchemaComparison previousToCurrent =
+                        new SchemaComparison(previous, protocol.schema(), protocol.explicitNames()::contains);
+                SchemaComparison currentToPrevious = new SchemaComparison(protocol.schema(), previous, name -> true);
+                List<Incompatibility> incompatibilities = new ArrayList<>(previousToCurrent.compareRequests());
+                incompatibilities.addAll(previousToCurrent.compareReplies());
+                currentToPrevious.compareReplies().stream()
+                        .filter(incompatibility ->
+                                incompatibility.severity() != Incompatibility.Severity.NUMERIC_NARROWING)
+                        .forEach(incompatibilities::add);
+                currentToPrevious.compareRequests().stream()
+                        .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES)
+                        .forEach(incompatibilities::add);
+                incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
+                problems.addAll(findMissingDowncasts(previous, protocol));
             }
         }
-        return List.copyOf(sentences);
+        return List.copyOf(problems);
     }
 
     /** Which requests have to wait until all members are of this release, though the former one knows them; a sentence for each thing that they store. */
-    static List<String> waiting(Forms former, TypeProtocol protocol) {
-        return protocol.awaited(former).stream()
-                .map(name -> protocol.name() + ": members of the former release cannot read the new version of " + name
-                        + ", so requests that store it fail until the rollout is over; say with downcast(...), or"
-                        + " downcastState(...), how to store it until then")
+    static List<String> findMissingDowncasts(EntitySchema previous, TypeProtocol protocol) {
+        return protocol.findVersionsWithoutDowncast(previous).stream()
+                .map(name -> protocol.name() + ": members of the previous release cannot read the new version of "
+                        + name + ", so requests that store it fail until the rollout is over; declare downcast(...) "
+                        + "or downcastState(...) to store it in the old version until then")
                 .toList();
     }
 
     /** Why the former release cannot read what this one will have stored once all members are of it, a sentence each. */
-    public static List<String> back(Collection<String> former, Collection<TypeProtocol> protocols) {
-        SortedMap<String, Forms> formerTypes = Forms.parse(former);
-        Set<String> sentences = new LinkedHashSet<>();
+    public static List<String> findRollbackProblems(
+            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
+        Set<String> problems = new LinkedHashSet<>();
         for (TypeProtocol protocol : protocols) {
-            Forms before = formerTypes.get(protocol.name());
-            if (before != null) {
-                new Comparison(protocol.forms(), before, name -> true)
-                        .stored()
-                        .forEach(finding -> sentences.add(protocol.name() + ": " + finding.sentence()));
+            EntitySchema previous = previousSchemas.get(protocol.name());
+            if (previous != null) {
+                new SchemaComparison(protocol.schema(), previous, name -> true)
+                        .compareStoredData()
+                        .forEach(incompatibility ->
+                                problems.add(protocol.name() + ": " + incompatibility.description()));
             }
         }
-        return List.copyOf(sentences);
+        return List.copyOf(problems);
     }
 
-    private static Contract contract(SortedMap<String, Forms> types) {
-        SortedMap<String, Contract.Terms> terms = new TreeMap<>();
-        types.forEach((name, forms) -> {
-            if (forms.isStored()) {
-                terms.put(name, new Contract.Terms(forms.lines(), List.of(), false));
+    private static ReleaseContract toContract(SortedMap<String, EntitySchema> types) {
+        SortedMap<String, ReleaseContract.TypeContract> typeContracts = new TreeMap<>();
+        types.forEach((name, schema) -> {
+            if (schema.isPersistent()) {
+                typeContracts.put(name, new ReleaseContract.TypeContract(schema.lines(), List.of(), false));
             }
         });
-        return new Contract(terms);
+        return new ReleaseContract(typeContracts);
     }
 }

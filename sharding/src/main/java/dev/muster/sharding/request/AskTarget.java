@@ -9,8 +9,8 @@ public interface AskTarget {
     TypeProtocol protocol();
 
     /** Sends a request once more, by the way that leads to its entity now. */
-    void sendAgain(Delivery delivery);
+    void resend(RequestDelivery delivery);
 
     /** The failure of an ask that nobody has answered in time, or that went to a node that was removed. */
-    EntityException timedOut(PendingAsk<?> ask);
+    EntityException timeoutException(PendingAsk<?> ask);
 }

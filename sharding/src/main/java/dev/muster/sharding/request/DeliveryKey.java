@@ -1,4 +1,4 @@
 package dev.muster.sharding.request;
 
 /** By what an entity knows a request that is not to run twice. */
-public sealed interface DeliveryKey permits RequestKey, SendKey, SettledKey {}
+public sealed interface DeliveryKey permits IdempotencyKey, OutboxMessageKey, SettlementQueryKey {}

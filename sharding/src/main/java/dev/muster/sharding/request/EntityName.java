@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
  * @param type the name of its type
  */
 public record EntityName(String type, String id) implements Comparable<EntityName> {
-    private static final int LONGEST_ID_BYTES = 1024;
+    private static final int MAX_ID_BYTES = 1024;
 
     @Override
     public int compareTo(EntityName other) {
@@ -30,18 +30,18 @@ public record EntityName(String type, String id) implements Comparable<EntityNam
             throw new IllegalArgumentException(
                     "an entity id must have at least one character, was " + (id == null ? "null" : "empty"));
         }
-        if (id.length() > LONGEST_ID_BYTES) {
-            throw tooLong(id.length());
+        if (id.length() > MAX_ID_BYTES) {
+            throw idTooLongException(id.length());
         }
         int bytes = Unicode.requireWellFormed("an entity id", id).getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > LONGEST_ID_BYTES) {
-            throw tooLong(bytes);
+        if (bytes > MAX_ID_BYTES) {
+            throw idTooLongException(bytes);
         }
         return id;
     }
 
-    private static IllegalArgumentException tooLong(int bytes) {
+    private static IllegalArgumentException idTooLongException(int bytes) {
         return new IllegalArgumentException(
-                "an entity id must have at most " + LONGEST_ID_BYTES + " bytes, had " + bytes + " or more");
+                "an entity id must have at most " + MAX_ID_BYTES + " bytes, had " + bytes + " or more");
     }
 }

@@ -1,22 +1,22 @@
 package dev.muster.sharding.request;
 
-import dev.muster.sharding.observation.Activity;
+import dev.muster.sharding.observation.ObservedActivity;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The reply that a caller waits for. If the ask is observed, that ends first, and what the caller has attached goes on in the caller's trace. */
 class ObservedReply<R> extends CompletableFuture<R> {
-    private final @Nullable Activity activity;
+    private final @Nullable ObservedActivity activity;
 
-    ObservedReply(@Nullable Activity activity) {
+    ObservedReply(@Nullable ObservedActivity activity) {
         this.activity = activity;
     }
 
     /** The reply has come in so many bytes. */
-    final void hasBytes(int bytes) {
+    final void recordReplySize(int bytes) {
         if (activity != null) {
-            activity.hasBytes(bytes);
+            activity.setSizeBytes(bytes);
         }
     }
 
@@ -26,7 +26,7 @@ class ObservedReply<R> extends CompletableFuture<R> {
             return super.complete(reply);
         }
         activity.end(null);
-        return activity.afterwards(() -> super.complete(reply));
+        return activity.runInParentSpan(() -> super.complete(reply));
     }
 
     @Override
@@ -35,7 +35,7 @@ class ObservedReply<R> extends CompletableFuture<R> {
             return super.completeExceptionally(failure);
         }
         activity.end(failure);
-        return activity.afterwards(() -> super.completeExceptionally(failure));
+        return activity.runInParentSpan(() -> super.completeExceptionally(failure));
     }
 
     @Override

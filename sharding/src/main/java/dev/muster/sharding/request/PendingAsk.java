@@ -3,10 +3,10 @@ package dev.muster.sharding.request;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.SizeEstimate;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.codec.SizeEstimator;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.observation.Activity;
+import dev.muster.sharding.observation.ObservedActivity;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
@@ -20,53 +20,53 @@ import org.jspecify.annotations.Nullable;
  * Whoever waits for it ends it when its time is up, so that this needs no other thread, which somebody else may block. Thread safe.
  */
 public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
-    private final Asks asks;
+    private final AskRegistry asks;
     private final AskTarget target;
     private final String entityId;
-    private final Class<?> request;
-    private final long beganNanos;
+    private final Class<?> requestClass;
+    private final long startNanos;
     private final Duration timeout;
     private volatile @Nullable NodeId sentTo;
     /** What is sent again if it cannot be carried out yet; null when this has ended. Whoever needs it comes after the one who has set it. */
-    private @Nullable Delivery delivery;
+    private @Nullable RequestDelivery delivery;
 
     /** What whoever waits does first, if the request has not left at once. Another thread may not see it, and has no use for it. */
-    private @Nullable Runnable beforeWaiting;
+    private @Nullable Runnable beforeWaitAction;
 
-    private volatile @Nullable Refusal refusal;
+    private volatile @Nullable Rejection rejection;
 
     /** What other nodes call it; 0 if it has not left this one. */
-    private volatile long number;
+    private volatile long correlationId;
 
     /** The one that was asked before it, until they are swept. */
-    private @Nullable PendingAsk<?> earlier;
+    private @Nullable PendingAsk<?> previous;
 
-    PendingAsk(Asks asks, AskTarget target, String entityId, Class<?> request, Terms terms) {
-        super(terms.activity());
+    PendingAsk(AskRegistry asks, AskTarget target, String entityId, Class<?> requestClass, Options options) {
+        super(options.activity());
         this.asks = asks;
         this.target = target;
         this.entityId = entityId;
-        this.request = request;
-        this.beganNanos = terms.beganNanos();
-        this.timeout = terms.timeout();
+        this.requestClass = requestClass;
+        this.startNanos = options.startNanos();
+        this.timeout = options.timeout();
     }
 
     /** When it began, how long it waits, and who observes it. */
-    record Terms(
-            long beganNanos, Duration timeout, @Nullable Activity activity) {}
+    record Options(
+            long startNanos, Duration timeout, @Nullable ObservedActivity activity) {}
 
     /** Why it could not be carried out yet, how often it has been refused, and whether it has been sent again since. */
-    private record Refusal(String text, int count, boolean isSentAgain) {}
+    private record Rejection(String text, int count, boolean isResent) {}
 
     @Override
     public R get() throws InterruptedException, ExecutionException {
-        endInTime();
+        awaitUntilDeadline();
         return super.get();
     }
 
     @Override
     public R get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        if (unit.toNanos(timeout) < deadlineNanos() - asks.nanos()) {
+        if (unit.toNanos(timeout) < deadlineNanos() - asks.elapsedNanos()) {
             prepareToWait();
             return super.get(timeout, unit);
         }
@@ -78,7 +78,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         boolean isInterrupted = false;
         while (!isDone()) {
             try {
-                endInTime();
+                awaitUntilDeadline();
             } catch (InterruptedException interrupted) { // which does not end a join
                 isInterrupted = true;
             }
@@ -89,27 +89,28 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return super.join();
     }
 
-    private void endInTime() throws InterruptedException {
+    private void awaitUntilDeadline() throws InterruptedException {
         prepareToWait();
         try {
-            super.get(Math.max(0, deadlineNanos() - asks.nanos()), TimeUnit.NANOSECONDS);
+            super.get(Math.max(0, deadlineNanos() - asks.elapsedNanos()), TimeUnit.NANOSECONDS);
         } catch (TimeoutException late) {
-            asks.expired(this);
+            asks.onDeadlineReached(this);
         } catch (ExecutionException | CancellationException ended) {
             // whoever waits gets that from super
         }
     }
 
     private void prepareToWait() {
-        IllegalStateException deadlock =
-                isDone() ? null : asks.threads().checkWait(target.protocol().name(), entityId);
+        IllegalStateException deadlock = isDone()
+                ? null
+                : asks.threads().checkWaitForReply(target.protocol().name(), entityId);
         if (deadlock != null) {
             completeExceptionally(deadlock);
-            leave();
+            release();
         }
-        Runnable first = beforeWaiting;
-        if (first != null) {
-            first.run();
+        Runnable action = beforeWaitAction;
+        if (action != null) {
+            action.run();
         }
     }
 
@@ -117,8 +118,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return entityId;
     }
 
-    public Class<?> request() {
-        return request;
+    public Class<?> requestClass() {
+        return requestClass;
     }
 
     public Duration timeout() {
@@ -126,25 +127,25 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     }
 
     /** What this is the ask of. Before it is sent. */
-    public void sends(Delivery sent) {
-        delivery = sent;
+    public void setDelivery(RequestDelivery sentDelivery) {
+        delivery = sentDelivery;
     }
 
-    /** Its request is held back until the code that asks has ended, unless that waits for the answer: then {@code first} lets it leave. */
-    public void beforeWaiting(Runnable first) {
-        beforeWaiting = first;
+    /** Its request is held back until the code that asks has ended, unless that waits for the answer: then {@code action} lets it leave. */
+    public void setBeforeWaitAction(Runnable action) {
+        beforeWaitAction = action;
     }
 
     /** Why it could not be carried out yet, as a clause; null when that has not happened. */
     @Nullable
-    public String refusal() {
-        Refusal last = refusal;
+    public String lastRejectionReason() {
+        Rejection last = rejection;
         return last == null ? null : last.text();
     }
 
     /** How long it has waited. */
-    public Duration waited() {
-        return Duration.ofNanos(asks.nanos() - beganNanos);
+    public Duration elapsed() {
+        return Duration.ofNanos(asks.elapsedNanos() - startNanos);
     }
 
     /** The other node that the request was sent to; null when it was not sent to one, or not yet. */
@@ -154,140 +155,141 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     }
 
     @Override
-    public long number() {
-        if (number == 0) {
-            number = asks.enroll(this);
+    public long correlationId() {
+        if (correlationId == 0) {
+            correlationId = asks.registerRemoteAsk(this);
             if (isDone()) {
-                asks.forget(number); // it may have ended before it had one
+                asks.unregisterRemoteAsk(correlationId); // it may have ended before it had one
             }
         }
-        return number;
+        return correlationId;
     }
 
     /** For {@link RecentAsks}, before another thread can see it. */
-    void follow(@Nullable PendingAsk<?> before) {
-        earlier = before;
+    void linkTo(@Nullable PendingAsk<?> previousAsk) {
+        previous = previousAsk;
     }
 
     /** The one before, which it forgets, lest one that stays open keeps all before it in memory. */
     @Nullable
-    PendingAsk<?> unfollow() {
-        PendingAsk<?> before = earlier;
-        earlier = null;
-        return before;
+    PendingAsk<?> unlinkPrevious() {
+        PendingAsk<?> previousAsk = previous;
+        previous = null;
+        return previousAsk;
     }
 
     long deadlineNanos() {
-        return beganNanos + timeout.toNanos();
+        return startNanos + timeout.toNanos();
     }
 
     @Override
     public long remainingMillis() {
-        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos() - asks.nanos()));
+        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos() - asks.elapsedNanos()));
     }
 
     @Override
-    public void isSentTo(NodeId node) {
+    public void markSentTo(NodeId node) {
         sentTo = node;
     }
 
     @Override
-    public boolean isGivenUp() {
+    public boolean isFinished() {
         return isDone();
     }
 
     @Override
-    public void notYet(Delivery asked, String text) {
-        fail(Verdict.NOT_YET, text);
+    public void requestRetry(RequestDelivery rejectedDelivery, String text) {
+        fail(ReplyStatus.NOT_YET, text);
     }
 
     @Override
-    public boolean isTold() {
+    public boolean isOneWay() {
         return false;
     }
 
     @Override
-    public void reply(Class<?> asked, @Nullable Object value) {
+    public void reply(Class<?> repliedClass, @Nullable Object value) {
         if (isDone()) {
             return;
         }
-        if (target.protocol().replyTravelsAsIs(asked) && SizeEstimate.isLight(value)) {
+        if (target.protocol().hasImmutableReply(repliedClass) && SizeEstimator.isCertainlySmall(value)) {
             succeed(value);
         } else {
-            Protocols protocols = asks.protocols();
-            answer(Answer.reply(protocols, target.protocol(), asked, value, protocols::limit));
+            ProtocolRegistry protocols = asks.protocols();
+            replyEncoded(
+                    EncodedReply.encode(protocols, target.protocol(), repliedClass, value, protocols::messageLimit));
         }
     }
 
     @Override
-    public void fail(Verdict verdict, String text) {
-        Refusal last = refusal;
-        if (verdict == Verdict.NOT_YET) {
-            repeat(new Refusal(text, last == null ? 1 : last.count() + 1, false));
-        } else if (verdict == Verdict.NOT_OWNER && last != null) { // its shard moves, perhaps to a newer node
-            repeat(new Refusal(last.text(), last.count() + 1, false));
+    public void fail(ReplyStatus status, String text) {
+        Rejection last = rejection;
+        if (status == ReplyStatus.NOT_YET) {
+            retryLater(new Rejection(text, last == null ? 1 : last.count() + 1, false));
+        } else if (status == ReplyStatus.NOT_OWNER && last != null) { // its shard moves, perhaps to a newer node
+            retryLater(new Rejection(last.text(), last.count() + 1, false));
         } else {
-            fail(verdict.exception(text));
+            fail(status.toException(text));
         }
     }
 
     /** Sends it again after a while, or gives it up when there is no time for that. */
-    private void repeat(Refusal refused) {
-        refusal = refused;
-        leave();
+    private void retryLater(Rejection newRejection) {
+        rejection = newRejection;
+        release();
         sentTo = null;
-        number = 0; // a late answer is not taken for the next one
-        long delayNanos = Repetition.delayNanos(
-                refused.count(),
-                deadlineNanos() - asks.nanos(),
+        correlationId = 0; // a late answer is not taken for the next one
+        long delayNanos = AskBackoff.delayNanos(
+                newRejection.count(),
+                deadlineNanos() - asks.elapsedNanos(),
                 ThreadLocalRandom.current().nextDouble());
-        if (delayNanos == Repetition.NEVER) {
-            fail(givenUp(refused));
+        if (delayNanos == AskBackoff.NO_RETRY) {
+            fail(retriesExhaustedException(newRejection));
         } else if (!isDone()) {
-            asks.repeat(this, delayNanos);
+            asks.scheduleResend(this, delayNanos);
         }
     }
 
     /** The time has come to send it once more. */
-    void sendAgain() {
-        Delivery again = delivery;
-        Refusal last = refusal;
-        if (again != null && last != null && !isDone()) {
-            refusal = new Refusal(last.text(), last.count(), true);
-            target.sendAgain(again);
+    void resend() {
+        RequestDelivery toResend = delivery;
+        Rejection last = rejection;
+        if (toResend != null && last != null && !isDone()) {
+            rejection = new Rejection(last.text(), last.count(), true);
+            target.resend(toResend);
         }
     }
 
-    private EntityException givenUp(Refusal last) {
-        return Verdict.NOT_YET.exception(last.text() + "; nothing was done. It was asked " + last.count() + " times in "
-                + waited().toMillis() + " ms; ask again later");
+    private EntityException retriesExhaustedException(Rejection last) {
+        return ReplyStatus.NOT_YET.toException(last.text() + "; nothing was done. The request was sent " + last.count()
+                + " times in " + elapsed().toMillis() + " ms; retry later");
     }
 
     /** Nobody has answered; false when somebody has, after all. */
     public boolean expire() {
         if (isDone()) {
-            leave();
+            release();
             return false;
         }
-        Refusal last = refusal;
-        return fail(last == null || last.isSentAgain() ? target.timedOut(this) : givenUp(last));
+        Rejection last = rejection;
+        return fail(last == null || last.isResent() ? target.timeoutException(this) : retriesExhaustedException(last));
     }
 
     /** Also for what comes from another node. */
     @Override
-    public void answer(Answer answer) {
-        if (answer.verdict() != Verdict.SUCCESS) {
-            fail(answer.verdict(), answer.text());
+    public void replyEncoded(EncodedReply answer) {
+        if (answer.status() != ReplyStatus.SUCCESS) {
+            fail(answer.status(), answer.text());
             return;
         }
-        hasBytes(answer.value().size());
+        recordReplySize(answer.value().size());
         Object value;
         try {
-            value = target.protocol().reply(request, answer.value());
+            value = target.protocol().decodeReply(requestClass, answer.value());
         } catch (UnserializableMessage malformed) {
             fail(new UnserializableMessage(
-                    target.protocol().name() + " [" + entityId + "] has carried out " + WireNames.readable(request)
-                            + ", but this node cannot read the answer: " + malformed.getMessage(),
+                    target.protocol().name() + " [" + entityId + "] executed " + WireNames.displayName(requestClass)
+                            + ", but this node cannot decode the reply: " + malformed.getMessage(),
                     malformed));
             return;
         }
@@ -296,24 +298,24 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
 
     private boolean fail(EntityException failure) {
         boolean isFirst = completeExceptionally(failure);
-        leave();
+        release();
         return isFirst;
     }
 
     @SuppressWarnings({"unchecked", "NullAway"}) // it is what the request declares: R, null only for Void
     private void succeed(@Nullable Object value) {
         complete((R) value);
-        leave();
+        release();
     }
 
     /** No other node has to answer it any more. Also for one that somebody else has completed. */
-    void leave() {
+    void release() {
         if (isDone()) {
             delivery = null;
-            beforeWaiting = null;
+            beforeWaitAction = null;
         }
-        if (number != 0) {
-            asks.forget(number);
+        if (correlationId != 0) {
+            asks.unregisterRemoteAsk(correlationId);
         }
     }
 }

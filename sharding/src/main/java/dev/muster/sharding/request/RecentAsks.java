@@ -8,20 +8,20 @@ final class RecentAsks {
     private final AtomicReference<@Nullable PendingAsk<?>> latest = new AtomicReference<>();
 
     /** Written by many threads without synchronization: it only says when to sweep early, and may be a little wrong. */
-    private int size;
+    private int approximateSize;
 
     /** Adds one that no other thread can see yet; returns about how many there are. */
     int add(PendingAsk<?> ask) {
-        PendingAsk<?> before;
+        PendingAsk<?> previous;
         do {
-            before = latest.get();
-            ask.follow(before);
-        } while (!latest.compareAndSet(before, ask));
-        size = before == null ? 1 : size + 1;
-        return size;
+            previous = latest.get();
+            ask.linkTo(previous);
+        } while (!latest.compareAndSet(previous, ask));
+        approximateSize = previous == null ? 1 : approximateSize + 1;
+        return approximateSize;
     }
 
-    /** Takes all; {@link PendingAsk#unfollow} leads from the one that is returned to the others. */
+    /** Takes all; {@link PendingAsk#unlinkPrevious} leads from the one that is returned to the others. */
     @Nullable
     PendingAsk<?> takeAll() {
         return latest.getAndSet(null);

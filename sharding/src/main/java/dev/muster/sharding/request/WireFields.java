@@ -4,7 +4,7 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.observation.TraceContext;
 import java.util.ArrayList;
@@ -13,139 +13,140 @@ import java.util.function.Function;
 
 /** Parts that several frames have. What reads throws {@link MalformedFrameException} when the bytes do not fit. */
 public final class WireFields {
-    private static final int LONGEST_NAME = 1024;
-    private static final int MOST_NAMES = 10_000_000;
-    private static final int LONGEST_TEXT = 16_384;
-    private static final Verdict[] VERDICTS = Verdict.values();
+    private static final int MAX_NAME_BYTES = 1024;
+    private static final int MAX_NAMES = 10_000_000;
+    private static final int MAX_TEXT_BYTES = 16_384;
+    private static final ReplyStatus[] STATUSES = ReplyStatus.values();
 
     private WireFields() {}
 
     /** The name of a type, or an entity's id. */
-    public static String name(FrameReader in) {
-        return in.string(LONGEST_NAME);
+    public static String readName(FrameReader in) {
+        return in.readString(MAX_NAME_BYTES);
     }
 
     public static void write(List<String> names, FrameWriter out) {
-        out.varint(names.size());
-        names.forEach(out::string);
+        out.writeVarint(names.size());
+        names.forEach(out::writeString);
     }
 
     /** The ids of entities. */
-    public static List<String> names(FrameReader in) {
-        return list(in, MOST_NAMES, 1, WireFields::name);
+    public static List<String> readNames(FrameReader in) {
+        return readList(in, MAX_NAMES, 1, WireFields::readName);
     }
 
-    /** A count, and so many elements, none of which takes less than {@code leastBytes}. */
-    public static <T> List<T> list(FrameReader in, int most, int leastBytes, Function<FrameReader, T> element) {
-        int count = in.count(most, leastBytes);
+    /** A count, and so many elements, none of which takes less than {@code minElementBytes}. */
+    public static <T> List<T> readList(
+            FrameReader in, int maxCount, int minElementBytes, Function<FrameReader, T> elementReader) {
+        int count = in.readCount(maxCount, minElementBytes);
         List<T> elements = new ArrayList<>(count);
         for (int index = 0; index < count; index++) {
-            elements.add(element.apply(in));
+            elements.add(elementReader.apply(in));
         }
         return elements;
     }
 
     /** A {@link TraceContext}. */
-    public static String trace(FrameReader in) {
-        return in.string(TraceContext.LONGEST);
+    public static String readTrace(FrameReader in) {
+        return in.readString(TraceContext.MAX_LENGTH);
     }
 
     /** The number of a shard. */
-    public static int shard(FrameReader in) {
-        return (int) in.varintAtMost(Integer.MAX_VALUE);
+    public static int readShard(FrameReader in) {
+        return (int) in.readVarintAtMost(Integer.MAX_VALUE);
     }
 
-    public static void write(Encoded encoded, FrameWriter out) {
-        out.string(encoded.name()).bytes(encoded.cbor().bytes());
+    public static void write(EncodedValue encoded, FrameWriter out) {
+        out.writeString(encoded.name()).writeBytes(encoded.cbor().bytes());
     }
 
-    public static Encoded encoded(FrameReader in) {
-        return new Encoded(name(in), cbor(in));
+    public static EncodedValue readEncoded(FrameReader in) {
+        return new EncodedValue(readName(in), readCbor(in));
     }
 
-    static Cbor cbor(FrameReader in) {
-        return new Cbor(in.bytes(WireCodec.LARGEST_VALUE));
+    static Cbor readCbor(FrameReader in) {
+        return new Cbor(in.readBytes(WireCodec.MAX_VALUE_BYTES));
     }
 
     /** The messages of a batch. */
-    public static Cbor items(FrameReader in) {
-        return new Cbor(in.bytes(in.remaining()));
+    public static Cbor readBatchPayload(FrameReader in) {
+        return new Cbor(in.readBytes(in.remaining()));
     }
 
-    public static void write(Answer answer, FrameWriter out) {
-        out.varint(answer.verdict().code())
-                .string(answer.text())
-                .bytes(answer.value().bytes());
+    public static void write(EncodedReply answer, FrameWriter out) {
+        out.writeVarint(answer.status().code())
+                .writeString(answer.text())
+                .writeBytes(answer.value().bytes());
     }
 
-    public static Answer answer(FrameReader in) {
-        return new Answer(verdict(in), text(in), cbor(in));
+    public static EncodedReply readReply(FrameReader in) {
+        return new EncodedReply(readStatus(in), readText(in), readCbor(in));
     }
 
-    public static void write(RequestKey key, FrameWriter out) {
-        out.string(key.text()).zigzag(key.firstTriedMillis());
+    public static void write(IdempotencyKey key, FrameWriter out) {
+        out.writeString(key.text()).writeZigzag(key.firstTriedMillis());
     }
 
     /** What a caller calls a request. */
-    public static RequestKey key(FrameReader in) {
-        String text = name(in);
+    public static IdempotencyKey readIdempotencyKey(FrameReader in) {
+        String text = readName(in);
         try {
-            return new RequestKey(text, in.zigzag());
+            return new IdempotencyKey(text, in.readZigzag());
         } catch (IllegalArgumentException malformed) {
             throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
         }
     }
 
-    public static void write(SendKey key, FrameWriter out) {
+    public static void write(OutboxMessageKey key, FrameWriter out) {
         write(key.origin(), out);
-        out.varint(key.number()).fixed64(key.token());
+        out.writeVarint(key.number()).writeFixed64(key.token());
     }
 
     /** What an entity calls a message that it has stored. */
-    public static SendKey sendKey(FrameReader in) {
-        return new SendKey(origin(in), in.varint(), in.fixed64());
+    public static OutboxMessageKey readOutboxMessageKey(FrameReader in) {
+        return new OutboxMessageKey(readOrigin(in), in.readVarint(), in.readFixed64());
     }
 
-    public static void write(SendKey.Origin origin, FrameWriter out) {
+    public static void write(OutboxMessageKey.Origin origin, FrameWriter out) {
         write(origin.sender(), out);
-        out.fixed64(origin.life());
+        out.writeFixed64(origin.generation());
     }
 
     /** Which entity sends, in which of its lives. */
-    public static SendKey.Origin origin(FrameReader in) {
-        return new SendKey.Origin(entity(in), in.fixed64());
+    public static OutboxMessageKey.Origin readOrigin(FrameReader in) {
+        return new OutboxMessageKey.Origin(readEntityName(in), in.readFixed64());
     }
 
     public static void write(EntityName entity, FrameWriter out) {
-        out.string(entity.type()).string(entity.id());
+        out.writeString(entity.type()).writeString(entity.id());
     }
 
     /** Which entity. */
-    public static EntityName entity(FrameReader in) {
-        return new EntityName(name(in), name(in));
+    public static EntityName readEntityName(FrameReader in) {
+        return new EntityName(readName(in), readName(in));
     }
 
-    public static void write(SettledKey key, FrameWriter out) {
-        out.fixed64(key.life()).varint(key.number());
+    public static void write(SettlementQueryKey key, FrameWriter out) {
+        out.writeFixed64(key.generation()).writeVarint(key.number());
     }
 
     /** About which message an entity is asked. */
-    public static SettledKey settledKey(FrameReader in) {
-        return new SettledKey(in.fixed64(), in.varint());
+    public static SettlementQueryKey readSettlementQueryKey(FrameReader in) {
+        return new SettlementQueryKey(in.readFixed64(), in.readVarint());
     }
 
     /** A sentence for people. */
-    public static String text(FrameReader in) {
-        return in.string(LONGEST_TEXT);
+    public static String readText(FrameReader in) {
+        return in.readString(MAX_TEXT_BYTES);
     }
 
-    private static Verdict verdict(FrameReader in) {
-        long code = in.varint();
-        for (Verdict verdict : VERDICTS) {
-            if (verdict.code() == code) {
-                return verdict;
+    private static ReplyStatus readStatus(FrameReader in) {
+        long code = in.readVarint();
+        for (ReplyStatus status : STATUSES) {
+            if (status.code() == code) {
+                return status;
             }
         }
-        throw new MalformedFrameException("unknown verdict " + code);
+        throw new MalformedFrameException("unknown reply status " + code);
     }
 }

@@ -4,19 +4,19 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.delivery.AgendaEntries;
-import dev.muster.sharding.delivery.LedgerFields;
-import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.delivery.DeliveryRecordCodec;
+import dev.muster.sharding.delivery.WakeupEntries;
 import dev.muster.sharding.entity.RememberedEntities;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.WireFields;
+import dev.muster.sharding.storage.StoredDeliveryState;
 import dev.muster.sharding.storage.StoredEvent;
-import dev.muster.sharding.storage.StoredLedger;
 import dev.muster.sharding.storage.StoredState;
-import dev.muster.sharding.transport.Batch;
-import dev.muster.sharding.transport.Credit;
-import dev.muster.sharding.transport.StreamFrames;
+import dev.muster.sharding.transport.StreamBatch;
+import dev.muster.sharding.transport.StreamCredit;
+import dev.muster.sharding.transport.StreamFrameCodec;
 import java.io.NotSerializableException;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
@@ -29,15 +29,15 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
     private static final int IDENTIFIER = 1_771_001;
     private static final int VERSION = 1;
 
-    private final ShardingTallies tallies;
+    private final ShardingStats counters;
 
     /** Called by Pekko. */
     public EnvelopeSerializer(ExtendedActorSystem system) {
-        this(ShardingTallies.of(system));
+        this(ShardingStats.of(system));
     }
 
-    public EnvelopeSerializer(ShardingTallies tallies) {
-        this.tallies = tallies;
+    public EnvelopeSerializer(ShardingStats counters) {
+        this.counters = counters;
     }
 
     @Override
@@ -47,24 +47,26 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
 
     @Override
     public String manifest(Object message) {
-        if (message instanceof Answer) {
+        if (message instanceof EncodedReply) {
             return "A";
         } else if (message instanceof StoredEvent) {
             return "E";
-        } else if (message instanceof StoredLedger stored) {
+        } else if (message instanceof StoredDeliveryState stored) {
             return stored.part().entries().isEmpty() ? "K" : "M";
         } else if (message instanceof StoredState stored) {
-            return stored.ledger().isEmpty() ? "S" : stored.ledger().entries().isEmpty() ? "T" : "U";
+            return stored.deliveryState().isEmpty()
+                    ? "S"
+                    : stored.deliveryState().entries().isEmpty() ? "T" : "U";
         } else if (message instanceof RememberedEntities) {
             return "L";
-        } else if (message instanceof AgendaEntries) {
+        } else if (message instanceof WakeupEntries) {
             return "W";
-        } else if (message instanceof Batch) {
+        } else if (message instanceof StreamBatch) {
             return "B";
-        } else if (message instanceof Credit) {
+        } else if (message instanceof StreamCredit) {
             return "C";
         } else if (message instanceof ControlMessage control) {
-            return ControlFrames.manifest(control);
+            return ControlMessageCodec.manifest(control);
         }
         throw new IllegalArgumentException(
                 "not an envelope: " + message.getClass().getName());
@@ -73,28 +75,28 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
     @Override
     public byte[] toBinary(Object message) {
         FrameWriter out = new FrameWriter(VERSION);
-        if (message instanceof Answer answer) {
+        if (message instanceof EncodedReply answer) {
             WireFields.write(answer, out);
         } else if (message instanceof StoredEvent stored) {
-            out.string(stored.entityType());
+            out.writeString(stored.entityType());
             WireFields.write(stored.event(), out);
         } else if (message instanceof StoredState stored) {
             WireFields.write(stored.state(), out);
-            write(stored.ledger(), out);
-        } else if (message instanceof StoredLedger stored) {
-            write(stored.part(), out);
+            writeDeliveryState(stored.deliveryState(), out);
+        } else if (message instanceof StoredDeliveryState stored) {
+            writeDeliveryState(stored.part(), out);
         } else if (message instanceof RememberedEntities remembered) {
-            out.string(remembered.entityType());
-            WireFields.write(remembered.entered(), out);
-            WireFields.write(remembered.left(), out);
-        } else if (message instanceof AgendaEntries agenda) {
+            out.writeString(remembered.entityType());
+            WireFields.write(remembered.added(), out);
+            WireFields.write(remembered.removed(), out);
+        } else if (message instanceof WakeupEntries agenda) {
             agenda.write(out);
-        } else if (message instanceof Batch batch) {
-            StreamFrames.write(batch, out);
-        } else if (message instanceof Credit credit) {
-            StreamFrames.write(credit, out);
+        } else if (message instanceof StreamBatch batch) {
+            StreamFrameCodec.write(batch, out);
+        } else if (message instanceof StreamCredit credit) {
+            StreamFrameCodec.write(credit, out);
         } else if (message instanceof ControlMessage control) {
-            ControlFrames.write(control, out);
+            ControlMessageCodec.write(control, out);
         } else {
             throw new IllegalArgumentException(
                     "not an envelope: " + message.getClass().getName());
@@ -102,11 +104,11 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         return out.toBytes();
     }
 
-    private static void write(LedgerPart ledger, FrameWriter out) {
+    private static void writeDeliveryState(DeliveryRecord ledger, FrameWriter out) {
         if (!ledger.entries().isEmpty()) {
-            LedgerFields.writeAll(ledger, out);
+            DeliveryRecordCodec.writeWithEntries(ledger, out);
         } else if (!ledger.isEmpty()) {
-            LedgerFields.write(ledger, out);
+            DeliveryRecordCodec.writeRepliesOnly(ledger, out);
         }
     }
 
@@ -115,10 +117,10 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         try {
             FrameReader in = new FrameReader(bytes, VERSION);
             Envelope envelope = read(in, manifest);
-            in.end();
+            in.expectEnd();
             return envelope;
         } catch (MalformedFrameException malformed) {
-            tallies.malformedFrames.increment();
+            counters.malformedFrames.increment();
             throw new NotSerializableException("malformed frame of kind [" + manifest + "], " + bytes.length
                     + " bytes: " + malformed.getMessage());
         }
@@ -126,18 +128,19 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
 
     private static Envelope read(FrameReader in, String manifest) {
         return switch (manifest) {
-            case "A" -> WireFields.answer(in);
-            case "E" -> new StoredEvent(WireFields.name(in), WireFields.encoded(in));
-            case "S" -> new StoredState(WireFields.encoded(in));
-            case "T" -> new StoredState(WireFields.encoded(in), LedgerFields.read(in));
-            case "U" -> new StoredState(WireFields.encoded(in), LedgerFields.readAll(in));
-            case "K" -> new StoredLedger(LedgerFields.read(in));
-            case "M" -> new StoredLedger(LedgerFields.readAll(in));
-            case "L" -> new RememberedEntities(WireFields.name(in), WireFields.names(in), WireFields.names(in));
-            case "W" -> AgendaEntries.read(in);
-            case "B" -> StreamFrames.batch(in);
-            case "C" -> StreamFrames.credit(in);
-            default -> ControlFrames.read(in, manifest);
+            case "A" -> WireFields.readReply(in);
+            case "E" -> new StoredEvent(WireFields.readName(in), WireFields.readEncoded(in));
+            case "S" -> new StoredState(WireFields.readEncoded(in));
+            case "T" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readRepliesOnly(in));
+            case "U" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in));
+            case "K" -> new StoredDeliveryState(DeliveryRecordCodec.readRepliesOnly(in));
+            case "M" -> new StoredDeliveryState(DeliveryRecordCodec.readWithEntries(in));
+            case "L" ->
+                new RememberedEntities(WireFields.readName(in), WireFields.readNames(in), WireFields.readNames(in));
+            case "W" -> WakeupEntries.read(in);
+            case "B" -> StreamFrameCodec.readBatch(in);
+            case "C" -> StreamFrameCodec.readCredit(in);
+            default -> ControlMessageCodec.read(in, manifest);
         };
     }
 }

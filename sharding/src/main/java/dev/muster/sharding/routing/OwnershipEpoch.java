@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>QUIET</b>: Pekko's coordinator begins when it sees fit. Until it has stopped the shard, no question is answered.
  * </ul>
  *
- * <p>A hand-off is given up when it takes longer than {@link Patience} allows, or when the coordinator that asked for it is gone: the shard stays and
+ * <p>A hand-off is given up when it takes longer than {@link Timeouts} allows, or when the coordinator that asked for it is gone: the shard stays and
  * serves. The epoch stays too, for it is on frames that are under way; the round tells a late {@code Flushed} of the first try from one of the
  * second. When the node leaves the cluster, nothing is given up, as the shard is taken away in any case, and what was sent to it meanwhile would be
  * lost. Not thread safe: the shard's owner actor owns it.
@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
 public final class OwnershipEpoch {
     private enum State {
         SERVING,
-        CLOSING,
-        QUIET,
+        DRAINING,
+        QUIESCED,
         STOPPED
     }
 
@@ -53,30 +53,30 @@ public final class OwnershipEpoch {
      * @param prepareNanos until the shard is at rest; its senders wait all the time
      * @param stopNanos from then until it has stopped; long, as a shard that serves again too soon may lose what Pekko drops
      */
-    public record Patience(long prepareNanos, long stopNanos) {
+    public record Timeouts(long prepareNanos, long stopNanos) {
         /** Checks that both are positive. */
-        public Patience {
+        public Timeouts {
             if (prepareNanos <= 0 || stopNanos <= 0) {
                 throw new IllegalArgumentException(
-                        "patience must be positive, was " + prepareNanos + " and " + stopNanos + " ns");
+                        "timeouts must be positive, were " + prepareNanos + " and " + stopNanos + " ns");
             }
         }
     }
 
     private final NodeId self;
     private final long epoch;
-    private final int streams;
-    private final Patience patience;
-    private final Set<NodeId> told = new TreeSet<>();
+    private final int streamCount;
+    private final Timeouts timeouts;
+    private final Set<NodeId> senders = new TreeSet<>();
     /** Who asked before the first lease, and the attempt. */
-    private final SortedMap<NodeId, Long> early = new TreeMap<>();
+    private final SortedMap<NodeId, Long> locatesBeforeLease = new TreeMap<>();
 
-    private final SortedMap<NodeId, Integer> unflushed = new TreeMap<>();
+    private final SortedMap<NodeId, Integer> unflushedStreams = new TreeMap<>();
     private State state = State.SERVING;
     /** Who wants the hand-off that is under way. */
     private @Nullable NodeId coordinator;
 
-    private boolean isLeased;
+    private boolean hasLease;
     private boolean isLeaving;
     private long round;
     private long deadlineNanos;
@@ -86,17 +86,17 @@ public final class OwnershipEpoch {
      *
      * @param self this node, whose own messages use no stream
      * @param epoch a number that no other ownership epoch of this shard has on this node
-     * @param streams the number of streams from each other node, 1 to 31
-     * @param patience how long to prepare a hand-off, and then how long to wait for the stop
+     * @param streamCount the number of streams from each other node, 1 to 31
+     * @param timeouts how long to prepare a hand-off, and then how long to wait for the stop
      */
-    public OwnershipEpoch(NodeId self, long epoch, int streams, Patience patience) {
-        if (streams < 1 || streams >= Integer.SIZE) {
-            throw new IllegalArgumentException("streams must be between 1 and 31, was " + streams);
+    public OwnershipEpoch(NodeId self, long epoch, int streamCount, Timeouts timeouts) {
+        if (streamCount < 1 || streamCount >= Integer.SIZE) {
+            throw new IllegalArgumentException("streams must be between 1 and 31, was " + streamCount);
         }
         this.self = self;
         this.epoch = epoch;
-        this.streams = streams;
-        this.patience = patience;
+        this.streamCount = streamCount;
+        this.timeouts = timeouts;
     }
 
     /** The number that frames under this ownership epoch carry. */
@@ -105,131 +105,131 @@ public final class OwnershipEpoch {
     }
 
     /** This node has a lease, and may have had it before the shard started. */
-    public List<OwnershipOutput> leased() {
-        isLeased = true;
+    public List<OwnershipOutput> onLeaseGranted() {
+        hasLease = true;
         List<OwnershipOutput> outputs = new ArrayList<>();
-        early.forEach((node, attempt) -> outputs.addAll(asked(node, attempt)));
-        early.clear();
+        locatesBeforeLease.forEach((node, attempt) -> outputs.addAll(onLocateRequest(node, attempt)));
+        locatesBeforeLease.clear();
         return outputs;
     }
 
     /** The shard will be taken away in any case: no question is answered any more, and no hand-off given up. */
-    public void leaves() {
+    public void markLeaving() {
         isLeaving = true;
     }
 
     /** A node asks who owns the shard. While it closes there is no answer; the node asks again. */
-    public List<OwnershipOutput> asked(NodeId from, long attempt) {
-        if (!isLeased) {
-            early.put(from, attempt);
+    public List<OwnershipOutput> onLocateRequest(NodeId from, long attempt) {
+        if (!hasLease) {
+            locatesBeforeLease.put(from, attempt);
             return List.of();
         }
         if (state != State.SERVING || isLeaving) {
             return List.of();
         }
-        told.add(from);
+        senders.add(from);
         return List.of(new OwnershipOutput.Located(from, attempt, epoch));
     }
 
     /**
      * Begins to prepare a hand-off, unless that is under way; says again that it is prepared when it is.
      *
-     * @param by who asks for it, without whom it is given up
+     * @param requester who asks for it, without whom it is given up
      * @param members every node of the membership's view, whatever its status; another cannot answer and is not waited for
      */
-    public List<OwnershipOutput> handOff(NodeId by, Collection<NodeId> members, long nowNanos) {
-        coordinator = by;
+    public List<OwnershipOutput> prepareHandOff(NodeId requester, Collection<NodeId> members, long nowNanos) {
+        coordinator = requester;
         if (state != State.SERVING) {
-            return state == State.QUIET ? List.of(new OwnershipOutput.Quiet()) : List.of();
+            return state == State.QUIESCED ? List.of(new OwnershipOutput.Quiesced()) : List.of();
         }
-        state = State.CLOSING;
+        state = State.DRAINING;
         round++;
-        deadlineNanos = nowNanos + patience.prepareNanos();
-        told.retainAll(members);
+        deadlineNanos = nowNanos + timeouts.prepareNanos();
+        senders.retainAll(members);
         List<OwnershipOutput> outputs = new ArrayList<>();
-        for (NodeId node : told) {
-            unflushed.put(node, (1 << streams) - 1);
+        for (NodeId node : senders) {
+            unflushedStreams.put(node, (1 << streamCount) - 1);
             outputs.add(new OwnershipOutput.Drain(node, epoch, round));
         }
-        restIfFlushed(nowNanos, outputs);
+        quiesceIfFlushed(nowNanos, outputs);
         return outputs;
     }
 
     /** A node's {@code Flushed} has arrived at the end of a stream, behind all that it had sent on it. */
-    public List<OwnershipOutput> flushed(NodeId from, int stream, long flushedRound, long nowNanos) {
-        if (stream < 0 || stream >= streams) {
-            throw new IllegalArgumentException("stream must be between 0 and " + (streams - 1) + ", was " + stream);
+    public List<OwnershipOutput> onFlushed(NodeId from, int stream, long flushedRound, long nowNanos) {
+        if (stream < 0 || stream >= streamCount) {
+            throw new IllegalArgumentException("stream must be between 0 and " + (streamCount - 1) + ", was " + stream);
         }
-        if (state != State.CLOSING || flushedRound != round) {
+        if (state != State.DRAINING || flushedRound != round) {
             return List.of();
         }
-        unflushed.computeIfPresent(from, (node, open) -> without(stream, node, open));
+        unflushedStreams.computeIfPresent(from, (node, streamMask) -> clearStreamBit(stream, node, streamMask));
         List<OwnershipOutput> outputs = new ArrayList<>();
-        restIfFlushed(nowNanos, outputs);
+        quiesceIfFlushed(nowNanos, outputs);
         return outputs;
     }
 
     /** A member was removed: what it has on its streams does not arrive. */
-    public List<OwnershipOutput> gone(NodeId node, long nowNanos) {
-        told.remove(node);
-        early.remove(node);
-        unflushed.remove(node);
+    public List<OwnershipOutput> onMemberRemoved(NodeId node, long nowNanos) {
+        senders.remove(node);
+        locatesBeforeLease.remove(node);
+        unflushedStreams.remove(node);
         if (node.equals(coordinator)) {
-            return giveUp();
+            return abandonHandOff();
         }
         List<OwnershipOutput> outputs = new ArrayList<>();
-        restIfFlushed(nowNanos, outputs);
+        quiesceIfFlushed(nowNanos, outputs);
         return outputs;
     }
 
     /** Time has passed. */
     public List<OwnershipOutput> tick(long nowNanos) {
-        return nowNanos - deadlineNanos < 0 ? List.of() : giveUp();
+        return nowNanos - deadlineNanos < 0 ? List.of() : abandonHandOff();
     }
 
-    private List<OwnershipOutput> giveUp() {
-        boolean handingOff = state == State.CLOSING || state == State.QUIET;
+    private List<OwnershipOutput> abandonHandOff() {
+        boolean handingOff = state == State.DRAINING || state == State.QUIESCED;
         if (!handingOff || isLeaving) {
             return List.of();
         }
-        List<NodeId> unfinished = awaited();
-        unflushed.clear();
+        List<NodeId> unfinished = unflushedSenders();
+        unflushedStreams.clear();
         state = State.SERVING;
         return List.of(new OwnershipOutput.Reopen(unfinished));
     }
 
     /** The nodes whose messages may still be on their way, in order; none while no hand-off closes. */
-    public List<NodeId> awaited() {
-        return List.copyOf(unflushed.keySet());
+    public List<NodeId> unflushedSenders() {
+        return List.copyOf(unflushedStreams.keySet());
     }
 
     /** The shard is to stop here, prepared or not: no question is answered any more. */
-    public void stops() {
+    public void markStopping() {
         state = State.STOPPED;
-        unflushed.clear();
+        unflushedStreams.clear();
     }
 
-    /** The shard has stopped here, whether {@link #stops} was called before or not. */
-    public List<OwnershipOutput> stopped() {
-        stops();
+    /** The shard has stopped here, whether {@link #markStopping} was called before or not. */
+    public List<OwnershipOutput> onStopped() {
+        markStopping();
         List<OwnershipOutput> outputs = new ArrayList<>();
-        told.forEach(node -> outputs.add(new OwnershipOutput.Released(node, epoch)));
-        told.clear();
+        senders.forEach(node -> outputs.add(new OwnershipOutput.Released(node, epoch)));
+        senders.clear();
         return outputs;
     }
 
-    private void restIfFlushed(long nowNanos, List<OwnershipOutput> outputs) {
-        if (state == State.CLOSING && unflushed.isEmpty()) {
-            state = State.QUIET;
-            deadlineNanos = nowNanos + patience.stopNanos();
-            outputs.add(new OwnershipOutput.Quiet());
+    private void quiesceIfFlushed(long nowNanos, List<OwnershipOutput> outputs) {
+        if (state == State.DRAINING && unflushedStreams.isEmpty()) {
+            state = State.QUIESCED;
+            deadlineNanos = nowNanos + timeouts.stopNanos();
+            outputs.add(new OwnershipOutput.Quiesced());
         }
     }
 
     /** The streams still open, or null when there are none: the entry goes. */
     @SuppressWarnings("NullAway") // computeIfPresent removes the entry for null
-    private Integer without(int stream, NodeId node, int open) {
-        int left = node.equals(self) ? 0 : open & ~(1 << stream);
-        return left == 0 ? null : left;
+    private Integer clearStreamBit(int stream, NodeId node, int streamMask) {
+        int remainingMask = node.equals(self) ? 0 : streamMask & ~(1 << stream);
+        return remainingMask == 0 ? null : remainingMask;
     }
 }

@@ -9,67 +9,67 @@ import java.util.List;
  */
 public sealed interface OwnershipOutput {
     /** Calls the handler's method for this kind of output. */
-    void handledBy(Handler handler);
+    void dispatchTo(Handler handler);
 
     /** Answer a node's question with {@link ControlMessage.ShardLocated}: this node owns the shard. */
     record Located(NodeId to, long attempt, long epoch) implements OwnershipOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.located(this);
+        public void dispatchTo(Handler handler) {
+            handler.onLocated(this);
         }
     }
 
     /** Send a node {@link ControlMessage.DrainShard}: it is to hold its messages to the shard, and to flush its streams. */
     record Drain(NodeId to, long epoch, long round) implements OwnershipOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.drain(this);
+        public void dispatchTo(Handler handler) {
+            handler.onDrain(this);
         }
     }
 
     /** Every message there will be is in a mailbox or held by its sender: the shard may be stopped. */
-    record Quiet() implements OwnershipOutput {
+    record Quiesced() implements OwnershipOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.quiet(this);
+        public void dispatchTo(Handler handler) {
+            handler.onQuiesced(this);
         }
     }
 
     /**
      * The hand-off is given up and questions are answered again: tell who began it.
      *
-     * @param unflushed the nodes it was waiting for, in order
+     * @param unflushedSenders the nodes it was waiting for, in order
      */
-    record Reopen(List<NodeId> unflushed) implements OwnershipOutput {
+    record Reopen(List<NodeId> unflushedSenders) implements OwnershipOutput {
         /** Copies the list. */
         public Reopen {
-            unflushed = List.copyOf(unflushed);
+            unflushedSenders = List.copyOf(unflushedSenders);
         }
 
         @Override
-        public void handledBy(Handler handler) {
-            handler.reopen(this);
+        public void dispatchTo(Handler handler) {
+            handler.onReopen(this);
         }
     }
 
     /** Send a node {@link ControlMessage.ShardReleased}: the shard has stopped here, so it has to ask anew. */
     record Released(NodeId to, long epoch) implements OwnershipOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.released(this);
+        public void dispatchTo(Handler handler) {
+            handler.onReleased(this);
         }
     }
 
     /** One method per kind of output, so a handler that forgets one does not compile. */
     interface Handler {
-        void located(Located output);
+        void onLocated(Located output);
 
-        void drain(Drain output);
+        void onDrain(Drain output);
 
-        void quiet(Quiet output);
+        void onQuiesced(Quiesced output);
 
-        void reopen(Reopen output);
+        void onReopen(Reopen output);
 
-        void released(Released output);
+        void onReleased(Released output);
     }
 }

@@ -20,45 +20,46 @@ import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 
 /** Pekko's part of an entity type on one node: a region, which starts shards, and the type's coordinator while this node is the oldest member. */
 final class PekkoSharding {
-    private static final Duration JOURNAL_PATIENCE = Duration.ofSeconds(5);
-    private static final List<String> STATE_TIMEOUTS = List.of("updating-state-timeout", "waiting-for-state-timeout");
+    private static final Duration MIN_JOURNAL_TIMEOUT = Duration.ofSeconds(5);
+    private static final List<String> STATE_TIMEOUT_KEYS =
+            List.of("updating-state-timeout", "waiting-for-state-timeout");
 
     private PekkoSharding() {}
 
     /**
      * Starts both, and returns the region.
      *
-     * @param owners makes the owner actor of each shard that is placed on this node
+     * @param ownerProps makes the owner actor of each shard that is placed on this node
      */
     static ActorRef start(
-            ShardingNode node, String typeName, Remember remember, Props owners, ShardingSettings settings) {
+            ShardingNode node, String typeName, Remember remember, Props ownerProps, ShardingSettings settings) {
         ActorSystem system = node.system();
-        Config all = system.settings().config().getConfig("pekko.cluster.sharding");
-        ClusterShardingSettings pekko = ClusterShardingSettings.create(settings(all, remember));
-        ConsistentHashAllocation allocation =
-                new ConsistentHashAllocation(system, settings, typeName, node.newHandOffs(typeName)::prepare);
+        Config baseConfig = system.settings().config().getConfig("pekko.cluster.sharding");
+        ClusterShardingSettings pekkoSettings = ClusterShardingSettings.create(shardingConfig(baseConfig, remember));
+        ConsistentHashAllocation allocation = new ConsistentHashAllocation(
+                system, settings, typeName, node.createHandOffCoordinator(typeName)::prepare);
         Supplier<ActorRef> region = () -> ClusterSharding.get(system)
                 .start(
                         typeName,
-                        owners,
-                        pekko,
-                        new EntityExtractor(settings.shards()),
+                        ownerProps,
+                        pekkoSettings,
+                        new ShardMessageExtractor(settings.shards()),
                         allocation,
                         ShardOwnerActor.Signal.STOP);
-        return CoordinatorSingleton.startBefore(region, system, typeName, pekko, allocation);
+        return CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation);
     }
 
-    /** Where entities are remembered, Pekko takes the time-outs of its coordinator for the journal, too, and stops a shard after one. */
-    static Config settings(Config all, Remember remember) {
+    /** Where entities are remembered, Pekko takes the timeouts of its coordinator for the journal, too, and stops a shard after one. */
+    static Config shardingConfig(Config baseConfig, Remember remember) {
         boolean remembers = remember == Remember.ENTITIES;
-        Map<String, Object> own = new TreeMap<>(Map.of(
+        Map<String, Object> overrides = new TreeMap<>(Map.of(
                 "passivation.strategy", "none",
                 "remember-entities-store", "eventsourced",
                 "remember-entities", remembers));
         if (remembers) {
-            STATE_TIMEOUTS.forEach(
-                    key -> own.put(key, Collections.max(List.of(all.getDuration(key), JOURNAL_PATIENCE))));
+            STATE_TIMEOUT_KEYS.forEach(key ->
+                    overrides.put(key, Collections.max(List.of(baseConfig.getDuration(key), MIN_JOURNAL_TIMEOUT))));
         }
-        return ConfigFactory.parseMap(own).withFallback(all);
+        return ConfigFactory.parseMap(overrides).withFallback(baseConfig);
     }
 }

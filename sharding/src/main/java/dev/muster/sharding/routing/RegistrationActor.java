@@ -10,42 +10,42 @@ import org.apache.pekko.cluster.sharding.ShardRegion;
 
 /** Waits until the coordinator of an entity type knows this node's region, says so once, and ends. Before that, nobody here learns who owns a shard. */
 final class RegistrationActor extends AbstractActorWithTimers {
-    private static final Duration INTERVAL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Address self = Cluster.get(getContext().getSystem()).selfAddress();
     private final ActorRef region;
-    private final Runnable registered;
+    private final Runnable onRegistered;
 
     private enum Tick {
         INSTANCE
     }
 
-    private RegistrationActor(ActorRef region, Runnable registered) {
+    private RegistrationActor(ActorRef region, Runnable onRegistered) {
         this.region = region;
-        this.registered = registered;
+        this.onRegistered = onRegistered;
     }
 
-    static Props props(ActorRef region, Runnable registered) {
-        return Props.create(RegistrationActor.class, () -> new RegistrationActor(region, registered));
+    static Props props(ActorRef region, Runnable onRegistered) {
+        return Props.create(RegistrationActor.class, () -> new RegistrationActor(region, onRegistered));
     }
 
     @Override
     public void preStart() {
-        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, Duration.ZERO, INTERVAL);
+        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, Duration.ZERO, POLL_INTERVAL);
     }
 
     @Override
     public Receive createReceive() {
         return receiveBuilder()
                 .matchEquals(Tick.INSTANCE, tick -> region.tell(ShardRegion.getCurrentRegionsInstance(), getSelf()))
-                .match(ShardRegion.CurrentRegions.class, this::coordinated)
+                .match(ShardRegion.CurrentRegions.class, this::onCurrentRegions)
                 .build();
     }
 
     /** The region itself answers that there are none, as long as it knows no coordinator. */
-    private void coordinated(ShardRegion.CurrentRegions known) {
-        if (known.getRegions().contains(self)) {
-            registered.run();
+    private void onCurrentRegions(ShardRegion.CurrentRegions currentRegions) {
+        if (currentRegions.getRegions().contains(self)) {
+            onRegistered.run();
             getContext().stop(getSelf());
         }
     }

@@ -2,51 +2,51 @@ package dev.muster.sharding.routing;
 
 import dev.muster.membership.NodeId;
 
-/** What a route wants done by its {@link ShardPath}, in this order and before that path's lock is given back. */
+/** What a route wants done by its {@link ShardRouter}, in this order and before that path's lock is given back. */
 public sealed interface RouteOutput {
     /** Calls the handler's method for this kind of output. */
-    void handledBy(Handler handler);
+    void dispatchTo(Handler handler);
 
     /** Ask who owns the shard: send the question to the shard's owner actor through this node's region. */
-    record Ask(long attempt) implements RouteOutput {
+    record Locate(long attempt) implements RouteOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.ask(this);
+        public void dispatchTo(Handler handler) {
+            handler.sendLocateRequest(this);
         }
     }
 
     /** Hand what is held to the owner, in order; only then let senders through. */
     record Open(NodeId owner, long epoch) implements RouteOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.open(this);
+        public void dispatchTo(Handler handler) {
+            handler.openRoute(this);
         }
     }
 
-    /** Hold from now on; only then begin a grace period, and call {@link Route#quiet} with the turn when it is over. */
-    record Shut(long turn) implements RouteOutput {
+    /** Hold from now on; only then begin a grace period, and call {@link ShardRoute#onGracePeriodElapsed} with the turn when it is over. */
+    record Close(long gracePeriodId) implements RouteOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.shut(this);
+        public void dispatchTo(Handler handler) {
+            handler.closeRoute(this);
         }
     }
 
     /** Tell the owner, on every stream that leads to it, that this is the last it gets under this epoch. */
-    record Flushed(NodeId owner, long epoch, long round) implements RouteOutput {
+    record Flush(NodeId owner, long epoch, long round) implements RouteOutput {
         @Override
-        public void handledBy(Handler handler) {
-            handler.flushed(this);
+        public void dispatchTo(Handler handler) {
+            handler.flushStreams(this);
         }
     }
 
     /** One method per kind of output, so a handler that forgets one does not compile. */
     interface Handler {
-        void ask(Ask output);
+        void sendLocateRequest(Locate output);
 
-        void open(Open output);
+        void openRoute(Open output);
 
-        void shut(Shut output);
+        void closeRoute(Close output);
 
-        void flushed(Flushed output);
+        void flushStreams(Flush output);
     }
 }

@@ -33,43 +33,43 @@ import org.slf4j.Logger;
 final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
-    private static final Duration REMEMBERED_ENTITIES_PAUSE = Duration.ofSeconds(1);
-    private static final OwnershipEpoch.Patience PATIENCE =
-            new OwnershipEpoch.Patience(ShardingNode.HAND_OFF_PATIENCE.toNanos(), ShardingNode.STOP_PATIENCE.toNanos());
+    private static final Duration REMEMBERED_ENTITIES_RESTART_DELAY = Duration.ofSeconds(1);
+    private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
+            ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos());
 
-    private final ShardPath path;
+    private final ShardRouter router;
     private final ShardingNode node;
     private final String typeName;
     private final OwnershipEpoch ownership;
     private final ShardHost host;
     /** Who wants to know when the shard is at rest, or will not be: the coordinator, and this node when it leaves. */
-    private final List<Prepare> preparing = new ArrayList<>();
+    private final List<Prepare> prepareRequests = new ArrayList<>();
 
-    private final ShardAgenda agenda;
+    private final WakeupScheduleClient wakeups;
     /** Keeps the list of entities in memory, if they are to be remembered. */
     private @Nullable ActorRef rememberedEntities;
 
     /** Starts the owner actor of a shard that nobody has used yet. Never leaves the node. */
-    record Begin(int shard) implements NoSerializationVerificationNeeded {}
+    record Start(int shard) implements NoSerializationVerificationNeeded {}
 
-    /** Brings the shard to rest for a node, and says so to {@code starter}. */
-    record Prepare(NodeId by, long round, ActorRef starter) implements NoSerializationVerificationNeeded {}
+    /** Brings the shard to rest for a node, and says so to {@code replyTo}. */
+    record Prepare(NodeId requester, long round, ActorRef replyTo) implements NoSerializationVerificationNeeded {}
 
     /** As {@link Prepare}, but for good: the shard goes in any case. */
-    record PrepareToLeave(ActorRef starter) implements NoSerializationVerificationNeeded {}
+    record PrepareToLeave(ActorRef replyTo) implements NoSerializationVerificationNeeded {}
 
     /** A node has sent everything it will send, on one stream. */
-    record Flushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
+    record StreamFlushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
 
     /** A node is not a member any more. */
-    record Gone(NodeId node) implements NoSerializationVerificationNeeded {}
+    record MemberRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
     /** Nobody is on the way to the entities any more. */
-    enum Alone implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+    enum SendersDrained implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
-    private enum Leased implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+    private enum LeaseGranted implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
@@ -83,21 +83,21 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         OPEN_REMEMBERED_ENTITIES
     }
 
-    private ShardOwnerActor(Region region) {
-        this.path = region.path(ShardId.parse(getSelf().path().name()));
+    private ShardOwnerActor(EntityRegion region) {
+        this.router = region.router(ShardId.parse(getSelf().path().name()));
         this.node = region.node();
-        this.typeName = region.hosting().typeName();
-        this.ownership = new OwnershipEpoch(node.self(), node.nextNumber(), OutboundStreams.PER_NODE, PATIENCE);
+        this.typeName = region.typeContext().typeName();
+        this.ownership = new OwnershipEpoch(node.self(), node.nextEpoch(), OutboundStreams.PER_NODE, HAND_OFF_TIMEOUTS);
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
-        this.agenda = new ShardAgenda(
-                getContext(), getTimers(), typeName, path.shard().number(), host);
+        this.wakeups = new WakeupScheduleClient(
+                getContext(), getTimers(), typeName, router.shard().number(), host);
     }
 
     /**
      * How to make one; the shard's number is the name it is started under. It may have to wait for entities when it stops, so it keeps
      * off the threads that they need.
      */
-    static Props props(Region region) {
+    static Props props(EntityRegion region) {
         return Props.create(ShardOwnerActor.class, () -> new ShardOwnerActor(region))
                 .withDispatcher("muster.sharding.anchor-dispatcher");
     }
@@ -105,60 +105,62 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public void preStart() {
         if (host.isRemembered()) {
-            openRememberedEntities();
+            startRememberedEntitiesActor();
         }
-        if (path.region().protocol().isStored()) {
-            agenda.begin();
+        if (router.region().protocol().isPersistent()) {
+            wakeups.start();
         }
-        path.hosts(host);
+        router.attachHost(host);
         // Others see this host now: so either the node finds it when it brings all shards to rest, or this sees that.
-        if (node.leaving().isAtRest()) {
-            ownership.leaves();
+        if (node.gracefulLeave().isQuiescing()) {
+            ownership.markLeaving();
         }
         ActorRef self = getSelf();
-        node.lease().granted().thenRun(() -> self.tell(Leased.INSTANCE, ActorRef.noSender()));
+        node.lease().granted().thenRun(() -> self.tell(LeaseGranted.INSTANCE, ActorRef.noSender()));
     }
 
     /**
      * Starts the actor that keeps the list; one that fails is replaced after a while. Until then no entity can be added, so none comes into memory.
      */
-    private void openRememberedEntities() {
-        ActorRef opened = getContext()
-                .actorOf(RememberedEntitiesActor.props(typeName, path.shard().number()));
-        getContext().watchWith(opened, Signal.REMEMBERED_ENTITIES_ENDED);
-        rememberedEntities = opened;
+    private void startRememberedEntitiesActor() {
+        ActorRef actor = getContext()
+                .actorOf(RememberedEntitiesActor.props(typeName, router.shard().number()));
+        getContext().watchWith(actor, Signal.REMEMBERED_ENTITIES_ENDED);
+        rememberedEntities = actor;
     }
 
     /** It may not have answered what it was asked last, so all entities get a refusal. Those that have their answer ignore it. */
-    private void rememberedEntitiesEnded() {
+    private void onRememberedEntitiesTerminated() {
         rememberedEntities = null;
-        host.activations().forEach(RememberedEntitiesActor::refuse);
+        host.activations().forEach(RememberedEntitiesActor::reportUnavailable);
         getTimers()
                 .startSingleTimer(
-                        Signal.OPEN_REMEMBERED_ENTITIES, Signal.OPEN_REMEMBERED_ENTITIES, REMEMBERED_ENTITIES_PAUSE);
+                        Signal.OPEN_REMEMBERED_ENTITIES,
+                        Signal.OPEN_REMEMBERED_ENTITIES,
+                        REMEMBERED_ENTITIES_RESTART_DELAY);
     }
 
     /** Has the list changed for an entity that waits for it. */
-    private void change(Object change, Activation entity) {
+    private void updateRememberedEntities(Object change, Activation entity) {
         if (rememberedEntities == null) {
-            RememberedEntitiesActor.refuse(entity);
+            RememberedEntitiesActor.reportUnavailable(entity);
         } else {
             rememberedEntities.tell(change, getSelf());
         }
     }
 
-    private void leave(RememberedEntitiesActor.Leave leave) {
+    private void forwardToRememberedEntities(RememberedEntitiesActor.Remove remove) {
         if (rememberedEntities != null) {
-            rememberedEntities.tell(leave, getSelf());
+            rememberedEntities.tell(remove, getSelf());
         }
     }
 
     @Override
     public void postStop() {
-        path.stops(host);
-        path.stopped();
-        host.end();
-        carryOut(ownership.stopped());
+        router.detachHost(host);
+        router.onShardStopped();
+        host.stopAndAwait();
+        applyOutputs(ownership.onStopped());
     }
 
     /** A {@link JournalActor} that fails is not restarted: the entity asks for a new one. */
@@ -171,32 +173,41 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     public Receive createReceive() {
         return receiveBuilder()
                 .match(JournalActor.Open.class, open -> getContext().actorOf(JournalActor.props(open)))
-                .match(RememberedEntitiesActor.Enter.class, enter -> change(enter, enter.entity()))
-                .match(RememberedEntitiesActor.Forget.class, forget -> change(forget, forget.entity()))
-                .match(RememberedEntitiesActor.Leave.class, this::leave)
+                .match(RememberedEntitiesActor.Add.class, add -> updateRememberedEntities(add, add.entity()))
+                .match(RememberedEntitiesActor.Erase.class, erase -> updateRememberedEntities(erase, erase.entity()))
+                .match(RememberedEntitiesActor.Remove.class, this::forwardToRememberedEntities)
                 .match(
-                        RememberedEntitiesActor.Known.class,
-                        known -> known.entityIds().forEach(host::come))
-                .matchEquals(Signal.REMEMBERED_ENTITIES_ENDED, ended -> rememberedEntitiesEnded())
-                .matchEquals(Signal.OPEN_REMEMBERED_ENTITIES, open -> openRememberedEntities())
-                .match(LocateShard.class, question -> carryOut(ownership.asked(question.from(), question.attempt())))
-                .match(Leased.class, leased -> carryOut(ownership.leased()))
-                .match(Prepare.class, this::prepare)
+                        RememberedEntitiesActor.Recovered.class,
+                        pending -> pending.entityIds().forEach(host::activate))
+                .matchEquals(Signal.REMEMBERED_ENTITIES_ENDED, ended -> onRememberedEntitiesTerminated())
+                .matchEquals(Signal.OPEN_REMEMBERED_ENTITIES, open -> startRememberedEntitiesActor())
+                .match(
+                        LocateShard.class,
+                        locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
+                .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
+                .match(Prepare.class, this::prepareHandOff)
                 .match(PrepareToLeave.class, this::prepareToLeave)
                 .match(
-                        Flushed.class,
-                        flushed -> carryOut(ownership.flushed(
-                                flushed.from(), flushed.stream(), flushed.round(), System.nanoTime())))
-                .match(Gone.class, gone -> carryOut(ownership.gone(gone.node(), System.nanoTime())))
-                .matchEquals(Signal.TICK, tick -> carryOut(ownership.tick(System.nanoTime())))
-                .match(Begin.class, begin -> {})
-                .matchEquals(Signal.STOP, stop -> stopAtRest())
-                .match(HandOffPrepared.class, atRest -> stop())
-                .matchEquals(Signal.LATE, late -> stop())
-                .match(Alone.class, alone -> host.leave())
-                .match(ShardHost.Empty.class, empty -> getContext().stop(getSelf()))
+                        StreamFlushed.class,
+                        streamFlushed -> applyOutputs(ownership.onFlushed(
+                                streamFlushed.from(),
+                                streamFlushed.stream(),
+                                streamFlushed.round(),
+                                System.nanoTime())))
+                .match(
+                        MemberRemoved.class,
+                        removed -> applyOutputs(ownership.onMemberRemoved(removed.node(), System.nanoTime())))
+                .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(System.nanoTime())))
+                .match(Start.class, start -> {})
+                .matchEquals(Signal.STOP, stop -> quiesceThenStop())
+                .match(HandOffPrepared.class, prepared -> beginStop())
+                .matchEquals(Signal.LATE, late -> beginStop())
+                .match(SendersDrained.class, drained -> host.passivateAll())
+                .match(
+                        ShardHost.AllPassivated.class,
+                        allPassivated -> getContext().stop(getSelf()))
                 .matchAny(message -> {
-                    if (!agenda.receive(message)) {
+                    if (!wakeups.tryHandle(message)) {
                         unhandled(message);
                     }
                 })
@@ -204,82 +215,83 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     /** Pekko takes the shard away. It is at rest already if it moves for the balance, but not if this node leaves. */
-    private void stopAtRest() {
-        withdraw();
-        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, ShardingNode.HAND_OFF_PATIENCE);
+    private void quiesceThenStop() {
+        withdrawHandOff();
+        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, ShardingNode.HAND_OFF_PREPARE_TIMEOUT);
         prepareToLeave(new PrepareToLeave(getSelf()));
     }
 
-    private void stop() {
+    private void beginStop() {
         getTimers().cancel(Signal.LATE);
-        preparing.removeIf(known -> known.starter().equals(getSelf()));
-        withdraw();
-        ownership.stops();
-        path.stops(host);
+        prepareRequests.removeIf(pending -> pending.replyTo().equals(getSelf()));
+        withdrawHandOff();
+        ownership.markStopping();
+        router.detachHost(host);
     }
 
-    private void prepareToLeave(PrepareToLeave leaving) {
-        ownership.leaves();
-        prepare(new Prepare(node.self(), 0, leaving.starter()));
+    private void prepareToLeave(PrepareToLeave request) {
+        ownership.markLeaving();
+        prepareHandOff(new Prepare(node.self(), 0, request.replyTo()));
         getTimers().cancel(Signal.TICK); // nothing is given up any more
     }
 
-    private void prepare(Prepare prepare) {
-        preparing.removeIf(known -> known.starter().equals(prepare.starter()));
-        preparing.add(prepare);
-        path.handsOff(true);
+    private void prepareHandOff(Prepare prepare) {
+        prepareRequests.removeIf(pending -> pending.replyTo().equals(prepare.replyTo()));
+        prepareRequests.add(prepare);
+        router.setHandOffInProgress(true);
         getTimers().startTimerWithFixedDelay(Signal.TICK, Signal.TICK, TICK);
-        carryOut(ownership.handOff(prepare.by(), node.members(), System.nanoTime()));
+        applyOutputs(ownership.prepareHandOff(prepare.requester(), node.members(), System.nanoTime()));
     }
 
     @Override
-    public void located(OwnershipOutput.Located output) {
-        ShardLocated answer =
-                new ShardLocated(typeName, path.shard().number(), output.attempt(), node.self(), output.epoch());
-        node.control(output.to()).tell(answer, getSelf());
+    public void onLocated(OwnershipOutput.Located output) {
+        ShardLocated reply =
+                new ShardLocated(typeName, router.shard().number(), output.attempt(), node.self(), output.epoch());
+        node.controlActorOf(output.to()).tell(reply, getSelf());
     }
 
     @Override
-    public void drain(OwnershipOutput.Drain output) {
+    public void onDrain(OwnershipOutput.Drain output) {
         DrainShard request =
-                new DrainShard(typeName, path.shard().number(), node.self(), output.epoch(), output.round());
-        node.control(output.to()).tell(request, getSelf());
+                new DrainShard(typeName, router.shard().number(), node.self(), output.epoch(), output.round());
+        node.controlActorOf(output.to()).tell(request, getSelf());
     }
 
     @Override
-    public void quiet(OwnershipOutput.Quiet output) {
-        List<Integer> shards = List.of(path.shard().number());
-        preparing.forEach(
-                known -> known.starter().tell(new HandOffPrepared(typeName, shards, known.round()), getSelf()));
+    public void onQuiesced(OwnershipOutput.Quiesced output) {
+        List<Integer> shards = List.of(router.shard().number());
+        prepareRequests.forEach(
+                pending -> pending.replyTo().tell(new HandOffPrepared(typeName, shards, pending.round()), getSelf()));
     }
 
-    private void withdraw() {
+    private void withdrawHandOff() {
         getTimers().cancel(Signal.TICK);
-        List<Integer> shards = List.of(path.shard().number());
-        preparing.forEach(
-                known -> known.starter().tell(new HandOffWithdrawn(typeName, shards, known.round()), getSelf()));
-        preparing.clear();
+        List<Integer> shards = List.of(router.shard().number());
+        prepareRequests.forEach(
+                pending -> pending.replyTo().tell(new HandOffWithdrawn(typeName, shards, pending.round()), getSelf()));
+        prepareRequests.clear();
     }
 
     @Override
-    public void reopen(OwnershipOutput.Reopen output) {
-        withdraw();
-        path.handsOff(false);
+    public void onReopen(OwnershipOutput.Reopen output) {
+        withdrawHandOff();
+        router.setHandOffInProgress(false);
         LOG.info(
-                "[{}] gives up handing off shard [{}]; nodes that were not done with it: {}",
+                "[{}] abandoned the hand-off of shard [{}] and keeps serving it; nodes that had not "
+                        + "flushed their messages: {}",
                 typeName,
-                path.shard(),
-                output.unflushed());
+                router.shard(),
+                output.unflushedSenders());
     }
 
     @Override
-    public void released(OwnershipOutput.Released output) {
-        ShardReleased news = new ShardReleased(typeName, path.shard().number(), node.self(), output.epoch());
-        node.control(output.to()).tell(news, getSelf());
+    public void onReleased(OwnershipOutput.Released output) {
+        ShardReleased message = new ShardReleased(typeName, router.shard().number(), node.self(), output.epoch());
+        node.controlActorOf(output.to()).tell(message, getSelf());
     }
 
-    private void carryOut(List<OwnershipOutput> outputs) {
-        outputs.forEach(output -> output.handledBy(this));
-        path.awaits(ownership.awaited());
+    private void applyOutputs(List<OwnershipOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+        router.setUnflushedSenders(ownership.unflushedSenders());
     }
 }

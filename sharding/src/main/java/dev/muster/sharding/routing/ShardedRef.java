@@ -8,16 +8,16 @@ import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.behavior.Addressee;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.behavior.OutboxTarget;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.entity.Activation;
-import dev.muster.sharding.observation.Activity;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.observation.ObservedActivity;
 import dev.muster.sharding.request.DeliveryKey;
 import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.PendingAsk;
-import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.RequestDelivery;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -25,31 +25,32 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Reaches an entity by the way to its shard. Thread safe. */
-public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addressee {
-    private static final Duration LONGEST = Duration.ofHours(1);
+public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget {
+    private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
-    private final Region region;
-    private final ShardPath path;
+    private final EntityRegion region;
+    private final ShardRouter router;
     private final String id;
     /** The entity that uses it, if one does: it sends nothing without a lease, as it may live elsewhere already. */
     private final @Nullable EntityBehavior sender;
     /** Where the last message went, if the entity is on this node: it saves the search. */
-    private volatile @Nullable Activation known;
+    private volatile @Nullable Activation cachedActivation;
 
-    private ShardedRef(Region region, String id, @Nullable EntityBehavior sender) {
+    private ShardedRef(EntityRegion region, String id, @Nullable EntityBehavior sender) {
         this.region = region;
-        this.path = region.path(id);
+        this.router = region.router(id);
         this.id = id;
         this.sender = sender;
     }
 
     /** Reaches an entity of a region's type, for whoever is no entity. */
-    public static <E extends Entity<E>> ShardedRef<E> ofNode(Region region, String id) {
+    public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityRegion region, String id) {
         return new ShardedRef<>(region, id, null);
     }
 
     /** Reaches an entity of a region's type, for the entity {@code sender}, which may hold its messages back. */
-    public static <E extends Entity<E>> ShardedRef<E> ofEntity(Region region, String id, EntityBehavior sender) {
+    public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
+            EntityRegion region, String id, EntityBehavior sender) {
         return new ShardedRef<>(region, id, sender);
     }
 
@@ -60,26 +61,28 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request) {
-        return ask(request, region.hosting().settings().askTimeout());
+        return ask(request, region.typeContext().settings().askTimeout());
     }
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-        requireUsable(timeout);
-        Activity activity = region.observer().ask(id, request.getClass());
-        return ask(request, timeout, null, Activity.contextOf(activity), activity);
+        requireValidTimeout(timeout);
+        ObservedActivity activity = region.observer().startAsk(id, request.getClass());
+        return ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity);
     }
 
     @Override
     public <R> R await(Request<E, R> request) {
-        checkWait();
+        checkNoSelfDeadlock();
         return EntityRef.super.await(request);
     }
 
     /** Fails before anything is sent if an entity is about to wait for its own reply. */
-    void checkWait() {
-        IllegalStateException deadlock =
-                region.node().asks().threads().checkWait(region.hosting().typeName(), id);
+    void checkNoSelfDeadlock() {
+        IllegalStateException deadlock = region.node()
+                .asks()
+                .threads()
+                .checkWaitForReply(region.typeContext().typeName(), id);
         if (deadlock != null) {
             throw deadlock;
         }
@@ -87,45 +90,47 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
 
     @Override
     public OnceRef<E> once(String key, Instant firstTried) {
-        return new KeyedRef<>(this, region, new RequestKey(key, firstTried.toEpochMilli()));
+        return new IdempotentRef<>(this, region, new IdempotencyKey(key, firstTried.toEpochMilli()));
     }
 
     @Override
-    public EntityName name() {
-        return new EntityName(region.hosting().typeName(), id);
+    public EntityName entityName() {
+        return new EntityName(region.typeContext().typeName(), id);
     }
 
     @Override
-    public Encoded encoded(Object request) {
-        region.protocol().requireRemembers();
-        region.hosting().requireFence();
-        Encoded present = region.hosting().encoded(request);
-        return region.hosting().rollout().request(region.protocol(), request, present);
+    public EncodedValue encodeRequest(Object request) {
+        region.protocol().requireInboxSupport();
+        region.typeContext().requireJournalFence();
+        EncodedValue encoded = region.typeContext().encodeRequest(request);
+        return region.typeContext().rollout().chooseRequestEncoding(region.protocol(), request, encoded);
     }
 
     @Override
-    public void requireReadable(String senderType, Encoded request) {
-        region.hosting()
+    public void requireReadable(String senderType, EncodedValue request) {
+        region.typeContext()
                 .rollout()
-                .requireReadableRequest(senderType, region.hosting().typeName(), request);
+                .requireReadableRequest(senderType, region.typeContext().typeName(), request);
     }
 
     /** One of the attempts of a request that runs once; together they are one activity. */
-    <R> CompletionStage<R> attempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
+    <R> CompletionStage<R> askAttempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
         return ask(request, timeout, key, trace, null);
     }
 
-    private static void requireUsable(Duration timeout) {
-        if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(LONGEST) > 0) {
-            throw new IllegalArgumentException("timeout must be positive and at most " + LONGEST + ", was " + timeout);
+    private static void requireValidTimeout(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
+            throw new IllegalArgumentException(
+                    "timeout must be positive and at most " + MAX_TIMEOUT + ", was " + timeout);
         }
     }
 
-    private static <R> CompletionStage<R> unsent(EntityException why, @Nullable Activity activity) {
+    private static <R> CompletionStage<R> failBeforeSending(
+            EntityException failure, @Nullable ObservedActivity activity) {
         if (activity != null) {
-            activity.end(why);
+            activity.end(failure);
         }
-        return CompletableFuture.failedFuture(why);
+        return CompletableFuture.failedFuture(failure);
     }
 
     private <R> CompletionStage<R> ask(
@@ -133,33 +138,34 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
             Duration timeout,
             @Nullable DeliveryKey key,
             String trace,
-            @Nullable Activity activity) {
+            @Nullable ObservedActivity activity) {
         if (!maySend()) {
-            return unsent(withoutLease(), activity);
+            return failBeforeSending(noLeaseException(), activity);
         }
         Object payload;
         try {
-            payload = region.hosting().payload(request);
+            payload = region.typeContext().toLocalPayload(request);
         } catch (UnserializableMessage unserializable) {
-            return unsent(unserializable, activity);
+            return failBeforeSending(unserializable, activity);
         }
-        PendingAsk<R> pending = region.node().asks().open(region, id, request.getClass(), timeout, activity);
-        if (!pending.isGivenUp()) {
-            Delivery delivery = new Delivery(region.hosting().typeName(), id, payload, pending, key, trace);
-            pending.sends(delivery);
+        PendingAsk<R> pending = region.node().asks().newAsk(region, id, request.getClass(), timeout, activity);
+        if (!pending.isFinished()) {
+            RequestDelivery delivery =
+                    new RequestDelivery(region.typeContext().typeName(), id, payload, pending, key, trace);
+            pending.setDelivery(delivery);
             if (sender == null) {
                 send(delivery);
             } else {
-                hold(sender, delivery, pending);
+                sendOrDefer(sender, delivery, pending);
             }
         }
         return pending;
     }
 
-    private void hold(EntityBehavior from, Delivery delivery, PendingAsk<?> pending) {
-        Runnable message = () -> leave(delivery);
-        if (from.holds(message)) {
-            pending.beforeWaiting(() -> from.awaits(message));
+    private void sendOrDefer(EntityBehavior sendingEntity, RequestDelivery delivery, PendingAsk<?> pending) {
+        Runnable sendAction = () -> sendDeferred(delivery);
+        if (sendingEntity.tryDeferSend(sendAction)) {
+            pending.setBeforeWaitAction(() -> sendingEntity.sendNowIfDeferred(sendAction));
         } else {
             send(delivery);
         }
@@ -168,12 +174,13 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
     @Override
     public void tell(Request<E, ?> request) {
         if (!maySend()) {
-            throw withoutLease();
+            throw noLeaseException();
         }
-        Object payload = region.hosting().payload(request);
-        String trace = region.observer().tell(id, request.getClass());
-        Delivery delivery = new Delivery(region.hosting().typeName(), id, payload, region.told(), null, trace);
-        if (sender == null || !sender.holds(() -> leave(delivery))) {
+        Object payload = region.typeContext().toLocalPayload(request);
+        String trace = region.observer().traceTell(id, request.getClass());
+        RequestDelivery delivery =
+                new RequestDelivery(region.typeContext().typeName(), id, payload, region.tellRetrier(), null, trace);
+        if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }
     }
@@ -182,35 +189,38 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
         return sender == null || region.node().lease().isValid();
     }
 
-    private NotOwner withoutLease() {
-        region.node().tallies().fenced.increment();
-        return new NotOwner("an entity sends nothing to " + this + " now: too few members hear this node");
+    private NotOwner noLeaseException() {
+        region.node().counters().fencedRequests.increment();
+        return new NotOwner("An entity cannot send to " + this
+                + ": this node has no valid lease, because too few members can reach it");
     }
 
     /** Sends what was held back. Its handler is over, so nobody hears that it was refused. */
-    private void leave(Delivery delivery) {
-        if (delivery.replyTo().isGivenUp()) {
+    private void sendDeferred(RequestDelivery delivery) {
+        if (delivery.replyTo().isFinished()) {
             return;
         }
         try {
             send(delivery);
-        } catch (Overloaded | UnserializableMessage refused) {
-            region.told().dropped(refused);
+        } catch (Overloaded | UnserializableMessage rejected) {
+            region.tellRetrier().recordDropped(rejected);
         }
     }
 
-    private void send(Delivery delivery) {
-        Activation before = known;
-        Activation now = path.send(delivery, before);
-        if (now != before) {
-            known = now;
+    private void send(RequestDelivery delivery) {
+        Activation previous = cachedActivation;
+        Activation current = router.send(delivery, previous);
+        if (current != previous) {
+            cachedActivation = current;
         }
     }
 
     @Override
     public boolean equals(Object other) {
         return other instanceof ShardedRef<?> that
-                && region.hosting().typeName().equals(that.region.hosting().typeName())
+                && region.typeContext()
+                        .typeName()
+                        .equals(that.region.typeContext().typeName())
                 && id.equals(that.id);
     }
 
@@ -221,6 +231,6 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Addr
 
     @Override
     public String toString() {
-        return region.hosting().typeName() + " [" + id + "]";
+        return region.typeContext().typeName() + " [" + id + "]";
     }
 }

@@ -4,25 +4,25 @@ import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.ShardingSettings;
-import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.entity.Abilities;
-import dev.muster.sharding.entity.Hosting;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.entity.ClusterFeatures;
+import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.observation.Observers;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
 import dev.muster.sharding.placement.TypeRoles;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.release.ReleaseRoles;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Asks;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.DeliveryKey;
-import dev.muster.sharding.request.RequestKey;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
-import dev.muster.sharding.transport.Incoming;
-import dev.muster.sharding.transport.Item;
-import dev.muster.sharding.transport.Network;
 import dev.muster.sharding.transport.OutboundStreams;
+import dev.muster.sharding.transport.StreamItem;
+import dev.muster.sharding.transport.StreamTransport;
+import dev.muster.sharding.transport.TransportHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,75 +46,76 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What all entity types of one node share: who the node is, its streams to other nodes, and their {@link ControlActor}. Thread safe. */
-public final class ShardingNode implements Incoming, Abilities {
+/** What all entity types of one node share: who the node is, its streams to other nodes, and their {@link ShardControlActor}. Thread safe. */
+public final class ShardingNode implements TransportHandler, ClusterFeatures {
     /** How long a sender waits at most before it asks once more who owns a shard. */
-    static final Duration RETRY = Duration.ofSeconds(1);
+    static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
     /** How long an owner waits for a shard to come to rest, before it gives the hand-off up. */
-    static final Duration HAND_OFF_PATIENCE = Duration.ofSeconds(5);
+    static final Duration HAND_OFF_PREPARE_TIMEOUT = Duration.ofSeconds(5);
 
     /** How long a shard at rest waits for Pekko to begin: many shards move one after the other when a node leaves. */
-    static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
+    static final Duration HAND_OFF_STOP_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final String KEEP_ROLLBACK = "muster.keep-rollback";
-    private static final String RETIRED_TYPES = "muster.retired-types";
+    private static final String KEEP_ROLLBACK_KEY = "muster.keep-rollback";
+    private static final String RETIRED_TYPES_KEY = "muster.retired-types";
 
     private final ExtendedActorSystem system;
     private final Cluster cluster;
     private final NodeId self;
     private final NodeLease lease;
-    private final ShardingTallies tallies;
-    private final Network network;
-    private final Asks asks;
-    private final Map<String, Region> regions = new ConcurrentHashMap<>();
-    private final Map<String, HandOffs> handOffs = new ConcurrentHashMap<>();
+    private final ShardingStats counters;
+    private final StreamTransport transport;
+    private final AskRegistry asks;
+    private final Map<String, EntityRegion> regions = new ConcurrentHashMap<>();
+    private final Map<String, HandOffCoordinator> handOffs = new ConcurrentHashMap<>();
     /** Entity types whose events a former owner may still write. */
-    private final Set<String> unfenced;
+    private final Set<String> unfencedTypes;
 
     private final boolean keepsRollback;
     private final Set<String> retiredTypes;
     private final Observers observers;
-    private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong lastEpoch = new AtomicLong();
     private final ActorRef controlActor;
-    private final Leaving leaving = new Leaving(this);
+    private final GracefulLeave gracefulLeave = new GracefulLeave(this);
 
     private ShardingNode(ExtendedActorSystem system) {
         this.system = system;
         this.cluster = Cluster.get(system);
         Config config = system.settings().config();
-        this.unfenced = unfenced(config);
-        this.keepsRollback = config.hasPath(KEEP_ROLLBACK) && config.getBoolean(KEEP_ROLLBACK);
-        this.retiredTypes = config.hasPath(RETIRED_TYPES) ? Set.copyOf(config.getStringList(RETIRED_TYPES)) : Set.of();
+        this.unfencedTypes = readUnfencedTypes(config);
+        this.keepsRollback = config.hasPath(KEEP_ROLLBACK_KEY) && config.getBoolean(KEEP_ROLLBACK_KEY);
+        this.retiredTypes =
+                config.hasPath(RETIRED_TYPES_KEY) ? Set.copyOf(config.getStringList(RETIRED_TYPES_KEY)) : Set.of();
         this.observers = Observers.of(system);
         this.self = idOf(cluster.selfUniqueAddress());
         this.lease = NodeLease.of(Adapter.toTyped(system));
-        this.tallies = ShardingTallies.of(system);
-        this.network = Network.of(system);
-        this.asks = Asks.of(system);
-        this.controlActor = ControlActor.start(system, this);
-        network.start(this);
+        this.counters = ShardingStats.of(system);
+        this.transport = StreamTransport.of(system);
+        this.asks = AskRegistry.of(system);
+        this.controlActor = ShardControlActor.start(system, this);
+        transport.start(this);
     }
 
     /** Starts what the node needs before its first entity type; once per actor system. */
     public static ShardingNode start(ActorSystem system) {
         ShardingNode node = new ShardingNode((ExtendedActorSystem) system);
-        node.leaving.followShutdown();
-        ExitSeen.awaitOnExit(system);
+        node.gracefulLeave.addShutdownTasks();
+        ExitConvergenceWaiter.addShutdownTask(system);
         return node;
     }
 
     /** Starts hosting an entity type on this node. */
-    public Region host(Hosting hosting, ShardingSettings settings) {
-        Protocols.of(system).add(hosting.protocol());
-        Region region = new Region(this, hosting, settings);
-        regions.put(hosting.typeName(), region);
+    public EntityRegion startHosting(EntityTypeContext typeContext, ShardingSettings settings) {
+        ProtocolRegistry.of(system).register(typeContext.protocol());
+        EntityRegion region = new EntityRegion(this, typeContext, settings);
+        regions.put(typeContext.typeName(), region);
         region.start(settings);
         return region;
     }
 
     /** Once all types of this node are hosted: lets it coordinate those that only other members host. */
-    public void coordinateOthers(ShardingSettings settings) {
-        OtherTypesActor.start(this, settings);
+    public void coordinateUnhostedTypes(ShardingSettings settings) {
+        UnhostedTypesActor.start(this, settings);
     }
 
     /** This node. */
@@ -132,8 +133,8 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     /** What this node has counted. */
-    public ShardingTallies tallies() {
-        return tallies;
+    public ShardingStats counters() {
+        return counters;
     }
 
     ActorRef controlActor() {
@@ -141,18 +142,18 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     /** The coordinator's side of hand-offs, for an entity type that this node begins to host or to coordinate. */
-    HandOffs newHandOffs(String typeName) {
-        HandOffs created = new HandOffs(
+    HandOffCoordinator createHandOffCoordinator(String typeName) {
+        HandOffCoordinator created = new HandOffCoordinator(
                 typeName,
-                network.executor(),
-                (address, request) ->
-                        memberAt(address).ifPresent(owner -> control(owner).tell(request, controlActor)));
+                transport.executor(),
+                (address, request) -> memberAt(address)
+                        .ifPresent(owner -> controlActorOf(owner).tell(request, controlActor)));
         handOffs.put(typeName, created);
         return created;
     }
 
     /** The coordinator's side of hand-offs of an entity type; none when this node has never heard of the type. */
-    Optional<HandOffs> handOffs(String typeName) {
+    Optional<HandOffCoordinator> handOffCoordinator(String typeName) {
         return Optional.ofNullable(handOffs.get(typeName));
     }
 
@@ -180,20 +181,21 @@ public final class ShardingNode implements Incoming, Abilities {
      * Who takes questions to the owners of a type's shards: Pekko's region on this node. It ends before the node does, so a node that leaves
      * asks through any other member that hosts the type.
      */
-    ActorRef locatorFor(Region region) {
+    ActorRef locatorFor(EntityRegion region) {
         List<Member> others = new ArrayList<>();
-        if (leaving.hasBegun()) {
+        if (gracefulLeave.isHandingOff()) {
             cluster.state().getMembers().forEach(member -> {
                 if (member.status().equals(MemberStatus.up())
                         && !member.equals(cluster.selfMember())
-                        && TypeRoles.isHost(member.getRoles(), region.hosting().typeName())) {
+                        && TypeRoles.hostsType(
+                                member.getRoles(), region.typeContext().typeName())) {
                     others.add(member);
                 }
             });
         }
         return others.isEmpty()
-                ? region.actor()
-                : control(idOf(others.get(ThreadLocalRandom.current().nextInt(others.size()))
+                ? region.pekkoRegion()
+                : controlActorOf(idOf(others.get(ThreadLocalRandom.current().nextInt(others.size()))
                         .uniqueAddress()));
     }
 
@@ -201,34 +203,34 @@ public final class ShardingNode implements Incoming, Abilities {
      * Has a shard started on the node where it belongs, by asking for its owner; the answer is for nobody. A node that stops leaves that to others: its
      * region would wait for the answer.
      */
-    void wake(Region region, int shard) {
+    void startShard(EntityRegion region, int shard) {
         ActorRef locator = locatorFor(region);
-        if (!locator.equals(region.actor())
+        if (!locator.equals(region.pekkoRegion())
                 || CoordinatedShutdown.get(system).getShutdownReason().isEmpty()) {
-            locator.tell(new LocateShard(region.hosting().typeName(), shard, 0, self), ActorRef.noSender());
+            locator.tell(new LocateShard(region.typeContext().typeName(), shard, 0, self), ActorRef.noSender());
         }
     }
 
     /** A member that leaves asks who owns a shard. */
-    void locate(LocateShard question) {
-        Region region = regions.get(question.type());
+    void forwardLocateRequest(LocateShard request) {
+        EntityRegion region = regions.get(request.type());
         if (region != null) {
-            region.actor().tell(question, ActorRef.noSender());
+            region.pekkoRegion().tell(request, ActorRef.noSender());
         }
     }
 
     /** The actor that takes what we say about shards to whom it concerns on a node. */
-    ActorRef control(NodeId node) {
+    ActorRef controlActorOf(NodeId node) {
         return node.equals(self)
                 ? controlActor
                 : system.provider()
-                        .resolveActorRef(
-                                "pekko://" + system.name() + "@" + node.address() + "/system/" + ControlActor.NAME);
+                        .resolveActorRef("pekko://" + system.name() + "@" + node.address() + "/system/"
+                                + ShardControlActor.NAME);
     }
 
     /** The entities of a type; null when this node has no such type. */
     @Nullable
-    Region region(String typeName) {
+    EntityRegion region(String typeName) {
         return regions.get(typeName);
     }
 
@@ -238,7 +240,7 @@ public final class ShardingNode implements Incoming, Abilities {
             return true;
         }
         for (Member member : cluster.state().getMembers()) {
-            if (TypeRoles.read(member.getRoles()).containsKey(typeName)) {
+            if (TypeRoles.parse(member.getRoles()).containsKey(typeName)) {
                 return true;
             }
         }
@@ -246,97 +248,100 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     /** A shard as this node sees it; none when it has no such type or shard. */
-    Optional<ShardPath> path(String typeName, int shard) {
-        Region region = regions.get(typeName);
-        return region == null || shard < 0 || shard >= region.paths().size()
+    Optional<ShardRouter> router(String typeName, int shard) {
+        EntityRegion region = regions.get(typeName);
+        return region == null || shard < 0 || shard >= region.routers().size()
                 ? Optional.empty()
-                : Optional.of(region.paths().get(shard));
+                : Optional.of(region.routers().get(shard));
     }
 
     /** A number for an ownership epoch; no other on this node has the same. */
-    long nextNumber() {
-        return numbers.incrementAndGet();
+    long nextEpoch() {
+        return lastEpoch.incrementAndGet();
     }
 
-    Asks asks() {
+    AskRegistry asks() {
         return asks;
     }
 
     OutboundStreams streamsTo(NodeId other) {
-        return network.streamsTo(other);
+        return transport.streamsTo(other);
     }
 
     @Override
-    public void request(NodeId from, int shard, long epoch, Delivery delivery) {
-        path(delivery.entityType(), shard).ifPresent(path -> path.arrived(delivery, epoch));
+    public void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
+        router(delivery.entityType(), shard).ifPresent(router -> router.deliverFromRemote(delivery, epoch));
     }
 
     @Override
-    public void flushed(NodeId from, int stream, Item.Flushed flushed) {
-        path(flushed.entityType(), flushed.shard()).ifPresent(path -> path.flushed(from, stream, flushed));
+    public void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
+        router(flushMarker.entityType(), flushMarker.shard())
+                .ifPresent(router -> router.onFlushMarker(from, stream, flushMarker));
     }
 
     @Override
-    public void returned(Delivery delivery, String text) {
-        Region region = regions.get(delivery.entityType());
+    public void onTellReturned(RequestDelivery delivery, String reason) {
+        EntityRegion region = regions.get(delivery.entityType());
         if (region != null) {
-            region.told().notYet(delivery, text);
+            region.tellRetrier().requestRetry(delivery, reason);
         }
     }
 
     @Override
-    public void answered(long ask, Answer answer) {
-        asks.answered(ask, answer);
+    public void onReply(long correlationId, EncodedReply answer) {
+        asks.onRemoteReply(correlationId, answer);
     }
 
     @Override
-    public int largestTo(NodeId node) {
-        return MessageRoles.largest(rolesOf(node));
+    public int maxMessageBytesOf(NodeId node) {
+        return MessageRoles.maxMessageBytes(rolesOf(node));
     }
 
     /** Members say their protocol since they know it. Where this node says none, as a plain Pekko application does not, all are alike. */
     @Override
-    public boolean knowsNotYet(NodeId node) {
-        return !ReleaseRoles.areOfFirstRelease(rolesOf(node))
+    public boolean supportsNotYetStatus(NodeId node) {
+        return !ReleaseRoles.predatesProtocolRole(rolesOf(node))
                 || ReleaseRoles.protocolHash(cluster.selfMember().getRoles()).isEmpty();
     }
 
     @Override
-    public boolean includeAnswers() {
-        return areAll(this::knowsKeys);
+    public boolean supportsStoredReplies() {
+        return allMembersMatch(this::supportsIdempotencyKeys);
     }
 
     @Override
-    public boolean includeMessages() {
-        return areAll(this::knowsStoredMessages);
+    public boolean supportsOutboxAndReminders() {
+        return allMembersMatch(this::supportsOutboxMessages);
     }
 
     /** A former release could not read them, so there are none as long as it may come back. */
     @Override
-    public boolean includeTraces() {
-        return !keepsRollback && areAll(roles -> hasLikeSelf(roles, MessageRoles.STORED_TRACES));
+    public boolean supportsStoredTraces() {
+        return !keepsRollback && allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.STORED_TRACES));
     }
 
     @Override
-    public boolean includeFence(String typeName) {
-        return !unfenced.contains(typeName) && !unfenced.contains("*");
+    public boolean supportsJournalFence(String typeName) {
+        return !unfencedTypes.contains(typeName) && !unfencedTypes.contains("*");
     }
 
     /** Whether the application has given up a type for good: it is listed as retired, no member hosts it, and no rollback will bring it back. */
     boolean isRetired(String typeName) {
-        return retiredTypes.contains(typeName) && !keepsRollback && areAll(roles -> !TypeRoles.isHost(roles, typeName));
+        return retiredTypes.contains(typeName)
+                && !keepsRollback
+                && allMembersMatch(roles -> !TypeRoles.hostsType(roles, typeName));
     }
 
-    private static Set<String> unfenced(Config config) {
+    private static Set<String> readUnfencedTypes(Config config) {
         String store = "muster.persistence.cassandra";
         return config.getString("pekko.persistence.journal.plugin").startsWith(store)
                 ? Set.copyOf(config.getStringList(store + ".stale-writes-found-at-recovery"))
                 : Set.of();
     }
 
-    private boolean areAll(Predicate<Set<String>> ability) {
+    private boolean allMembersMatch(Predicate<Set<String>> rolePredicate) {
         for (Member member : cluster.state().getMembers()) {
-            if (!ability.test(member.getRoles())) {
+            if (!rolePredicate.test(member.getRoles())) {
                 return false;
             }
         }
@@ -344,24 +349,24 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     @Override
-    public boolean knows(NodeId node, DeliveryKey key) {
+    public boolean supportsKey(NodeId node, DeliveryKey key) {
         Set<String> roles = rolesOf(node);
-        return key instanceof RequestKey ? knowsKeys(roles) : knowsStoredMessages(roles);
+        return key instanceof IdempotencyKey ? supportsIdempotencyKeys(roles) : supportsOutboxMessages(roles);
     }
 
-    private boolean knowsStoredMessages(Set<String> roles) {
-        return hasLikeSelf(roles, MessageRoles.STORED_MESSAGES);
+    private boolean supportsOutboxMessages(Set<String> roles) {
+        return hasRoleIfSelfHasIt(roles, MessageRoles.STORED_MESSAGES);
     }
 
     /** Where this node does not have the role, as a plain Pekko application does not, all are alike. */
-    private boolean hasLikeSelf(Set<String> roles, String role) {
+    private boolean hasRoleIfSelfHasIt(Set<String> roles, String role) {
         return roles.contains(role) || !cluster.selfMember().getRoles().contains(role);
     }
 
     /** Keys came with messages in pieces, of which members tell. Where this node tells nothing, as a plain Pekko application does not, all are alike. */
-    private boolean knowsKeys(Set<String> roles) {
-        return MessageRoles.largest(roles) > 0
-                || MessageRoles.largest(cluster.selfMember().getRoles()) == 0;
+    private boolean supportsIdempotencyKeys(Set<String> roles) {
+        return MessageRoles.maxMessageBytes(roles) > 0
+                || MessageRoles.maxMessageBytes(cluster.selfMember().getRoles()) == 0;
     }
 
     private Set<String> rolesOf(NodeId node) {
@@ -374,12 +379,12 @@ public final class ShardingNode implements Incoming, Abilities {
     }
 
     @Override
-    public void lost(NodeId node) {
-        asks.lost(node);
+    public void onNodeRemoved(NodeId node) {
+        asks.onNodeRemoved(node);
     }
 
-    void askAgain(long nowNanos) {
-        regions.values().forEach(region -> region.askAgain(nowNanos));
+    void retryLocateRequests(long nowNanos) {
+        regions.values().forEach(region -> region.retryLocateRequests(nowNanos));
     }
 
     void tick(long nowNanos) {
@@ -387,17 +392,17 @@ public final class ShardingNode implements Incoming, Abilities {
         observers.tick(nowNanos);
     }
 
-    void gone(NodeId node) {
-        regions.values().forEach(region -> region.paths().forEach(path -> path.gone(node)));
-        handOffs.values().forEach(known -> known.gone(node));
-        network.closed(node);
+    void onMemberRemoved(NodeId node) {
+        regions.values().forEach(region -> region.routers().forEach(router -> router.onMemberRemoved(node)));
+        handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
+        transport.onNodeRemoved(node);
     }
 
-    Leaving leaving() {
-        return leaving;
+    GracefulLeave gracefulLeave() {
+        return gracefulLeave;
     }
 
-    Collection<Region> regions() {
+    Collection<EntityRegion> regions() {
         return regions.values();
     }
 

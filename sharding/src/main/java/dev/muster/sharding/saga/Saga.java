@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *                  UNDOING --nothing is left to undo--&gt; UNDONE
  * </pre>
  *
- * <p>At each step its owner runs the step's function, which says what to {@linkplain #waitsFor wait} for, and comes back with what has become of that. A
+ * <p>At each step its owner runs the step's function, which says what to {@linkplain #onStepActionStarted wait} for, and comes back with what has become of that. A
  * step is given up when its calls have failed too often, its deadline has passed, or a person wants so. If it is not clear whether it has worked, that is
  * found out first, by asking again.
  *
@@ -32,261 +32,273 @@ import org.jspecify.annotations.Nullable;
 @Pure
 public final class Saga {
     /** Reasons are truncated to this number of characters. */
-    public static final int LONGEST_REASON = 500;
+    public static final int MAX_REASON_LENGTH = 500;
 
-    private static final long LONGEST_PAUSE_MILLIS = 3_600_000;
-    private static final int MOST_DOUBLINGS = 20;
+    private static final long MAX_BACKOFF_MILLIS = 3_600_000;
+    private static final int MAX_DOUBLINGS = 20;
 
-    private final List<StepRule> rules;
-    private Phase phase;
+    private final List<StepPolicy> policies;
+    private SagaPhase phase;
     private String step;
-    private Awaited awaited;
+    private AwaitedInput awaited;
     private int turn;
     private long sinceMillis;
     private int failures;
-    private String trouble;
+    private String lastFailure;
     private boolean isStuck;
-    private boolean isUnclear;
-    private String undoBecause;
-    private final List<String> done;
-    private final List<String> early;
+    private boolean isOutcomeUnknown;
+    private String abortReason;
+    private final List<String> completedSteps;
+    private final List<String> stepsWithPendingResult;
     /** The function of the step is to be run now. */
-    private boolean isToBegin;
+    private boolean shouldRunStepFunction;
 
     /**
      * One that goes on from what is stored.
      *
-     * @param rules the steps of this release, in their order
+     * @param policies the steps of this release, in their order
      */
-    public Saga(List<StepRule> rules, Progress stored) {
-        this.rules = rules;
+    public Saga(List<StepPolicy> policies, SagaProgress stored) {
+        this.policies = policies;
         this.phase = stored.phase();
         this.step = stored.step();
         this.awaited = stored.awaited();
         this.turn = stored.turn();
         this.sinceMillis = stored.sinceMillis();
         this.failures = stored.failures();
-        this.trouble = stored.trouble();
+        this.lastFailure = stored.trouble();
         this.isStuck = stored.isStuck();
-        this.isUnclear = stored.isUnclear();
-        this.undoBecause = stored.undoBecause();
-        this.done = new ArrayList<>(stored.done());
-        this.early = new ArrayList<>(stored.early());
+        this.isOutcomeUnknown = stored.isUnclear();
+        this.abortReason = stored.undoBecause();
+        this.completedSteps = new ArrayList<>(stored.done());
+        this.stepsWithPendingResult = new ArrayList<>(stored.early());
     }
 
     /** What is to be stored. */
-    public Progress progress() {
-        return new Progress(
+    public SagaProgress progress() {
+        return new SagaProgress(
                 phase,
                 step,
                 awaited,
                 turn,
                 sinceMillis,
                 failures,
-                trouble,
+                lastFailure,
                 isStuck,
-                isUnclear,
-                undoBecause,
-                done,
-                early);
+                isOutcomeUnknown,
+                abortReason,
+                completedSteps,
+                stepsWithPendingResult);
     }
 
-    /** Whether the function of the present step is to be run: that which undoes it, if the phase is {@link Phase#UNDOING}. */
-    public boolean isToBegin() {
-        return isToBegin;
+    /** Whether the function of the present step is to be run: that which undoes it, if the phase is {@link SagaPhase#UNDOING}. */
+    public boolean shouldRunStepFunction() {
+        return shouldRunStepFunction;
     }
 
     /** Begins with the first step. */
     public void start(long nowMillis) {
-        phase = Phase.RUNNING;
-        goOn(nowMillis);
+        phase = SagaPhase.RUNNING;
+        advanceToNextStep(nowMillis);
     }
 
     /** The function of the present step was run, and it is to wait for something. */
-    public void waitsFor(Awaited what, long nowMillis) {
-        if (isUnresolved() && what != Awaited.CALL) {
-            fail("the step [" + step + "] no longer makes its call, and an earlier attempt may have succeeded", true);
+    public void onStepActionStarted(AwaitedInput awaitedInput, long nowMillis) {
+        if (mayStepHaveSucceeded() && awaitedInput != AwaitedInput.CALL) {
+            recordFailure(
+                    "the step [" + step + "] no longer makes its call, and an earlier attempt may have succeeded",
+                    true);
             return;
         }
-        isToBegin = false;
-        awaited = what;
-        boolean isMended = isStuck && !isUnclear; // otherwise that shows only when the call has returned
-        if (isMended && (undoBecause.isEmpty() || what == Awaited.TIME)) {
+        shouldRunStepFunction = false;
+        awaited = awaitedInput;
+        boolean hasRecovered = isStuck && !isOutcomeUnknown; // otherwise that shows only when the call has returned
+        if (hasRecovered && (abortReason.isEmpty() || awaitedInput == AwaitedInput.TIME)) {
             failures = 0;
-            trouble = "";
+            lastFailure = "";
             isStuck = false;
         }
-        boolean hasArrived = !isUnclear && early.remove(step);
-        if (hasArrived && what == Awaited.VALUE) {
-            worked(turn, nowMillis);
+        boolean hasEarlySignal = !isOutcomeUnknown && stepsWithPendingResult.remove(step);
+        if (hasEarlySignal && awaitedInput == AwaitedInput.VALUE) {
+            onStepSucceeded(turn, nowMillis);
         }
     }
 
     /** The step's function has refused to go on. That says nothing about the outcome of an earlier attempt. */
-    public void declined(String reason, long nowMillis) {
-        if (isUnresolved()) {
-            giveUp(reason, nowMillis);
-            fail("an earlier attempt at [" + step + "] may have succeeded, and the step now refuses: " + reason, true);
+    public void onRejectedByStepFunction(String reason, long nowMillis) {
+        if (mayStepHaveSucceeded()) {
+            abort(reason, nowMillis);
+            recordFailure(
+                    "an earlier attempt at [" + step + "] may have succeeded, and the step now refuses: " + reason,
+                    true);
         } else {
-            refused(turn, reason, nowMillis);
+            onStepRejected(turn, reason, nowMillis);
         }
     }
 
-    private boolean isUnresolved() {
-        return phase == Phase.RUNNING && isUnclear;
+    private boolean mayStepHaveSucceeded() {
+        return phase == SagaPhase.RUNNING && isOutcomeUnknown;
     }
 
     /** What a turn was about has worked. */
-    public void worked(int ofTurn, long nowMillis) {
-        if (isLate(ofTurn)) {
+    public void onStepSucceeded(int stepTurn, long nowMillis) {
+        if (isStale(stepTurn)) {
             return;
         }
-        isToBegin = false;
-        if (phase == Phase.UNDOING) {
-            done.remove(step);
-            undo(nowMillis);
+        shouldRunStepFunction = false;
+        if (phase == SagaPhase.UNDOING) {
+            completedSteps.remove(step);
+            compensatePreviousStep(nowMillis);
             return;
         }
-        done.add(step);
-        early.remove(step);
-        StepRule rule = rule(step);
-        boolean canBeLeft = next() == null && (rule == null || !rule.hasUndo());
-        if (undoBecause.isEmpty() || canBeLeft) {
-            undoBecause = "";
-            goOn(nowMillis);
+        completedSteps.add(step);
+        stepsWithPendingResult.remove(step);
+        StepPolicy policy = findPolicy(step);
+        boolean isLastStepWithoutCompensation = findNextStep() == null && (policy == null || !policy.hasCompensation());
+        if (abortReason.isEmpty() || isLastStepWithoutCompensation) {
+            abortReason = "";
+            advanceToNextStep(nowMillis);
         } else {
-            undo(nowMillis);
+            compensatePreviousStep(nowMillis);
         }
     }
 
     /** What a turn was about was refused, so that it is clear that it has not worked. */
-    public void refused(int ofTurn, String reason, long nowMillis) {
-        if (isLate(ofTurn)) {
+    public void onStepRejected(int stepTurn, String reason, long nowMillis) {
+        if (isStale(stepTurn)) {
             return;
         }
-        if (phase == Phase.UNDOING) {
-            fail(reason, true);
+        if (phase == SagaPhase.UNDOING) {
+            recordFailure(reason, true);
             return;
         }
-        if (progress().hasUnkeptResult()) {
-            fail("the call of [" + step + "] succeeded, but was refused when it was repeated: " + reason, true);
+        if (progress().hasUnstoredResult()) {
+            recordFailure(
+                    "the call of [" + step + "] succeeded, but was refused when it was repeated: " + reason, true);
             return;
         }
-        if (undoBecause.isEmpty()) {
-            undoBecause = readable(reason);
+        if (abortReason.isEmpty()) {
+            abortReason = normalizeReason(reason);
         }
-        undo(nowMillis);
+        compensatePreviousStep(nowMillis);
     }
 
     /**
      * A call has failed, and it is not clear whether it has worked.
      *
-     * @param before the number of failures when it began
+     * @param failuresAtCallStart the number of failures when it began
      */
-    public void failed(int ofTurn, int before, String reason) {
-        if (isLate(ofTurn) || awaited != Awaited.CALL || before != failures) {
+    public void onCallFailed(int stepTurn, int failuresAtCallStart, String reason) {
+        if (isStale(stepTurn) || awaited != AwaitedInput.CALL || failuresAtCallStart != failures) {
             return;
         }
-        isUnclear = true;
-        StepRule rule = rule(step);
-        if (phase == Phase.RUNNING && undoBecause.isEmpty() && rule != null && failures + 1 >= rule.attempts()) {
-            undoBecause = readable(reason);
+        isOutcomeUnknown = true;
+        StepPolicy policy = findPolicy(step);
+        if (phase == SagaPhase.RUNNING
+                && abortReason.isEmpty()
+                && policy != null
+                && failures + 1 >= policy.maxAttempts()) {
+            abortReason = normalizeReason(reason);
         }
-        fail(
+        recordFailure(
                 reason,
-                phase == Phase.UNDOING || !undoBecause.isEmpty() || progress().hasUnkeptResult());
+                phase == SagaPhase.UNDOING
+                        || !abortReason.isEmpty()
+                        || progress().hasUnstoredResult());
     }
 
     /** The function of the present step cannot be run. */
-    public void blocked(String reason) {
-        fail(reason, true);
+    public void onUserCodeFailed(String reason) {
+        recordFailure(reason, true);
     }
 
     /**
      * The current step has succeeded, but its result cannot be put into the plan. The owner offers the result again
      * after each pause.
      *
-     * @param mayCallAgain whether a call is repeated automatically if its result is lost in the meantime. The reply of
+     * @param mayRepeatCall whether a call is repeated automatically if its result is lost in the meantime. The reply of
      *     an entity is never lost, because the receiver stores it
      */
-    public void unkept(String reason, boolean mayCallAgain) {
-        Awaited next = awaited == Awaited.ANSWER ? Awaited.ANSWER : mayCallAgain ? Awaited.RETRY : Awaited.NONE;
-        isUnclear = true;
-        if (!early.contains(step)) {
-            early.add(step);
+    public void onResultNotStored(String reason, boolean mayRepeatCall) {
+        AwaitedInput next = awaited == AwaitedInput.ANSWER
+                ? AwaitedInput.ANSWER
+                : mayRepeatCall ? AwaitedInput.RETRY : AwaitedInput.NONE;
+        isOutcomeUnknown = true;
+        if (!stepsWithPendingResult.contains(step)) {
+            stepsWithPendingResult.add(step);
         }
-        fail(reason, true);
+        recordFailure(reason, true);
         awaited = next;
     }
 
-    private void fail(String reason, boolean needsHelp) {
-        isToBegin = false;
+    private void recordFailure(String reason, boolean marksStuck) {
+        shouldRunStepFunction = false;
         failures++;
-        trouble = readable(reason);
-        isStuck = needsHelp;
-        awaited = Awaited.RETRY;
+        lastFailure = normalizeReason(reason);
+        isStuck = marksStuck;
+        awaited = AwaitedInput.RETRY;
     }
 
     /** The time has come for which a turn waits. */
-    public void due(int ofTurn, long nowMillis) {
-        if (isLate(ofTurn)) {
+    public void onWakeup(int stepTurn, long nowMillis) {
+        if (isStale(stepTurn)) {
             return;
         }
-        if (rule(step) == null) {
-            missing();
-        } else if (awaited == Awaited.RETRY || awaited == Awaited.VALUE) {
-            begin(); // a new release may no longer wait for the signal
-        } else if (awaited == Awaited.CALL) {
-            failed(ofTurn, failures, "no answer in time");
-        } else if (awaited == Awaited.TIME) {
-            worked(ofTurn, nowMillis);
-        } else if (progress().hasUnkeptResult()) {
+        if (findPolicy(step) == null) {
+            markStepMissing();
+        } else if (awaited == AwaitedInput.RETRY || awaited == AwaitedInput.VALUE) {
+            requestStepFunctionRun(); // a new release may no longer wait for the signal
+        } else if (awaited == AwaitedInput.CALL) {
+            onCallFailed(stepTurn, failures, "no answer in time");
+        } else if (awaited == AwaitedInput.TIME) {
+            onStepSucceeded(stepTurn, nowMillis);
+        } else if (progress().hasUnstoredResult()) {
             failures++;
         }
     }
 
     /** The deadline of a turn has passed. */
-    public void late(int ofTurn, String reason, long nowMillis) {
-        if (!isLate(ofTurn) && phase == Phase.RUNNING) {
-            giveUp(reason, nowMillis);
+    public void onStepDeadline(int stepTurn, String reason, long nowMillis) {
+        if (!isStale(stepTurn) && phase == SagaPhase.RUNNING) {
+            abort(reason, nowMillis);
         }
     }
 
     /** Takes back what is done, but not before it is clear what has become of the present step. */
-    public void giveUp(String reason, long nowMillis) {
-        boolean isOpen = awaited == Awaited.ANSWER || awaited == Awaited.CALL || isUnclear;
-        if (!isOpen) {
-            refused(turn, reason, nowMillis);
-        } else if (undoBecause.isEmpty()) {
-            undoBecause = readable(reason);
+    public void abort(String reason, long nowMillis) {
+        boolean mayHaveTakenEffect = awaited == AwaitedInput.ANSWER || awaited == AwaitedInput.CALL || isOutcomeUnknown;
+        if (!mayHaveTakenEffect) {
+            onStepRejected(turn, reason, nowMillis);
+        } else if (abortReason.isEmpty()) {
+            abortReason = normalizeReason(reason);
         }
     }
 
     /** Gives up at a step that is known to have succeeded, so that it is compensated too. */
-    public void giveUpAfterSuccess(String reason, long nowMillis) {
-        if (undoBecause.isEmpty()) {
-            undoBecause = readable(reason);
+    public void abortAfterStepSucceeded(String reason, long nowMillis) {
+        if (abortReason.isEmpty()) {
+            abortReason = normalizeReason(reason);
         }
-        worked(turn, nowMillis);
+        onStepSucceeded(turn, nowMillis);
     }
 
     /** Whether the value that a step waits for may come now. It may come before the step. */
-    public boolean takes(String name) {
-        return phase == Phase.RUNNING
-                && undoBecause.isEmpty()
-                && !early.contains(name)
-                && !done.contains(name)
-                && (name.equals(step)
-                        ? awaited != Awaited.ANSWER && awaited != Awaited.CALL && !isUnclear
-                        : indexOf(name) > indexOf(step));
+    public boolean acceptsSignal(String stepName) {
+        return phase == SagaPhase.RUNNING
+                && abortReason.isEmpty()
+                && !stepsWithPendingResult.contains(stepName)
+                && !completedSteps.contains(stepName)
+                && (stepName.equals(step)
+                        ? awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL && !isOutcomeUnknown
+                        : indexOfStep(stepName) > indexOfStep(step));
     }
 
     /** That value has arrived and needs no further handling. */
-    public void received(String name, long nowMillis) {
-        if (name.equals(step)) {
-            worked(turn, nowMillis);
+    public void onSignal(String stepName, long nowMillis) {
+        if (stepName.equals(step)) {
+            onStepSucceeded(turn, nowMillis);
         } else {
-            early.add(name);
+            stepsWithPendingResult.add(stepName);
         }
     }
 
@@ -294,119 +306,120 @@ public final class Saga {
      * Whether a person may take the present step as done. Not while its answer is on its way in good order: that may be a refusal, which would come
      * after the next steps.
      */
-    public boolean maySkip() {
-        return isStuck || (awaited != Awaited.ANSWER && awaited != Awaited.CALL);
+    public boolean canSkipStep() {
+        return isStuck || (awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL);
     }
 
     /** Tries again now. */
-    public void retry() {
-        begin();
+    public void retryNow() {
+        requestStepFunctionRun();
     }
 
     /** In how many milliseconds the next attempt is to be. */
-    public long pauseMillis() {
-        StepRule rule = rule(step);
-        long first = rule == null ? 1000 : rule.pauseMillis();
-        long pause = Math.min(first, LONGEST_PAUSE_MILLIS) << Math.min(Math.max(0, failures - 1), MOST_DOUBLINGS);
-        return Math.max(first, Math.min(pause, LONGEST_PAUSE_MILLIS));
+    public long backoffMillis() {
+        StepPolicy policy = findPolicy(step);
+        long firstBackoffMillis = policy == null ? 1000 : policy.firstBackoffMillis();
+        long doubledMillis =
+                Math.min(firstBackoffMillis, MAX_BACKOFF_MILLIS) << Math.min(Math.max(0, failures - 1), MAX_DOUBLINGS);
+        return Math.max(firstBackoffMillis, Math.min(doubledMillis, MAX_BACKOFF_MILLIS));
     }
 
-    private boolean isLate(int ofTurn) {
-        return ofTurn != turn || phase == Phase.DONE || phase == Phase.UNDONE;
+    private boolean isStale(int stepTurn) {
+        return stepTurn != turn || phase == SagaPhase.DONE || phase == SagaPhase.UNDONE;
     }
 
-    private void goOn(long nowMillis) {
-        StepRule next = next();
+    private void advanceToNextStep(long nowMillis) {
+        StepPolicy next = findNextStep();
         if (next == null) {
-            end(Phase.DONE, nowMillis);
+            finish(SagaPhase.DONE, nowMillis);
         } else {
-            comeTo(next.name(), nowMillis);
+            enterStep(next.name(), nowMillis);
         }
     }
 
-    private void undo(long nowMillis) {
-        phase = Phase.UNDOING;
-        while (!done.isEmpty()) {
-            String last = done.get(done.size() - 1);
-            StepRule rule = rule(last);
-            if (rule == null || rule.hasUndo()) {
-                comeTo(last, nowMillis);
+    private void compensatePreviousStep(long nowMillis) {
+        phase = SagaPhase.UNDOING;
+        while (!completedSteps.isEmpty()) {
+            String last = completedSteps.get(completedSteps.size() - 1);
+            StepPolicy policy = findPolicy(last);
+            if (policy == null || policy.hasCompensation()) {
+                enterStep(last, nowMillis);
                 return;
             }
-            done.remove(last);
+            completedSteps.remove(last);
         }
-        end(Phase.UNDONE, nowMillis);
+        finish(SagaPhase.UNDONE, nowMillis);
     }
 
-    private void end(Phase end, long nowMillis) {
-        enter("", nowMillis);
-        phase = end;
-        awaited = Awaited.NONE;
+    private void finish(SagaPhase finalPhase, long nowMillis) {
+        resetForStep("", nowMillis);
+        phase = finalPhase;
+        awaited = AwaitedInput.NONE;
     }
 
-    private void comeTo(String next, long nowMillis) {
-        enter(next, nowMillis);
-        begin();
+    private void enterStep(String stepName, long nowMillis) {
+        resetForStep(stepName, nowMillis);
+        requestStepFunctionRun();
     }
 
-    private void enter(String next, long nowMillis) {
-        step = next;
+    private void resetForStep(String stepName, long nowMillis) {
+        step = stepName;
         turn++;
         sinceMillis = nowMillis;
         failures = 0;
-        trouble = "";
+        lastFailure = "";
         isStuck = false;
-        isUnclear = false;
-        isToBegin = false;
+        isOutcomeUnknown = false;
+        shouldRunStepFunction = false;
     }
 
-    private void begin() {
-        isToBegin = rule(step) != null;
-        if (!isToBegin) {
-            awaited = Awaited.RETRY;
-            missing();
+    private void requestStepFunctionRun() {
+        shouldRunStepFunction = findPolicy(step) != null;
+        if (!shouldRunStepFunction) {
+            awaited = AwaitedInput.RETRY;
+            markStepMissing();
         }
     }
 
     /** It waits for the same as before, which comes again. */
-    private void missing() {
+    private void markStepMissing() {
         failures++;
-        trouble = missing(step);
+        lastFailure = missingStepReason(step);
         isStuck = true;
     }
 
     /** What is wrong with a workflow at a step that the code does not have any more. */
-    public static String missing(String step) {
+    public static String missingStepReason(String step) {
         return "this release has no step [" + step + "]";
     }
 
     /** The first step behind the last known one that is done, and not done itself; null if there is none. */
-    private @Nullable StepRule next() {
+    private @Nullable StepPolicy findNextStep() {
         int index = -1;
-        for (int last = done.size() - 1; last >= 0 && index < 0; last--) {
-            index = indexOf(done.get(last));
+        for (int last = completedSteps.size() - 1; last >= 0 && index < 0; last--) {
+            index = indexOfStep(completedSteps.get(last));
         }
-        return rules.subList(index + 1, rules.size()).stream()
-                .filter(rule -> !done.contains(rule.name()))
+        return policies.subList(index + 1, policies.size()).stream()
+                .filter(policy -> !completedSteps.contains(policy.name()))
                 .findFirst()
                 .orElse(null);
     }
 
-    private @Nullable StepRule rule(String name) {
-        int index = indexOf(name);
-        return index < 0 ? null : rules.get(index);
+    private @Nullable StepPolicy findPolicy(String stepName) {
+        int index = indexOfStep(stepName);
+        return index < 0 ? null : policies.get(index);
     }
 
-    private int indexOf(String name) {
-        for (int index = 0; index < rules.size(); index++) {
-            if (rules.get(index).name().equals(name)) {
+    private int indexOfStep(String stepName) {
+        for (int index = 0; index < policies.size(); index++) {
+            if (policies.get(index).name().equals(stepName)) {
                 return index;
             }
         }
         return -1;
     }
 
-    private static String readable(String reason) {
-        return reason.isBlank() ? "no reason was given" : Unicode.truncate(reason, LONGEST_REASON);
+    private static String normalizeReason(String reason) {
+        return reason.isBlank() ? "no reason was given" : Unicode.truncate(reason, MAX_REASON_LENGTH);
     }
 }

@@ -1,11 +1,11 @@
 package dev.muster.sharding.startup;
 
-import dev.muster.sharding.delivery.LedgerEntry;
-import dev.muster.sharding.delivery.LedgerEntry.Incoming;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.delivery.LedgerPart;
-import dev.muster.sharding.request.SendKey;
+import dev.muster.sharding.delivery.DeliveryEntry;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.request.OutboxMessageKey;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -16,37 +16,37 @@ import java.util.TreeMap;
 
 /** What the stored ledger of one entity says about its messages and reminders. */
 final class PendingWork {
-    private final SortedMap<Long, Outgoing> messages = new TreeMap<>();
+    private final SortedMap<Long, OutgoingMessage> messages = new TreeMap<>();
     private final SortedMap<String, Reminder> reminders = new TreeMap<>();
-    private final Map<SendKey.Origin, Incoming> handled = new HashMap<>();
-    private long life;
+    private final Map<OutboxMessageKey.Origin, HandledMessage> inbox = new HashMap<>();
+    private long generation;
 
     private PendingWork() {}
 
-    static PendingWork of(List<LedgerPart> ledger) {
+    static PendingWork of(List<DeliveryRecord> deliveryState) {
         PendingWork work = new PendingWork();
-        ledger.forEach(part -> part.entries().forEach(work::add));
+        deliveryState.forEach(part -> part.entries().forEach(work::applyEntry));
         return work;
     }
 
-    private void add(LedgerEntry entry) {
-        if (entry instanceof Outgoing message) {
+    private void applyEntry(DeliveryEntry entry) {
+        if (entry instanceof OutgoingMessage message) {
             messages.put(message.number(), message);
-        } else if (entry instanceof LedgerEntry.Settled settled) {
+        } else if (entry instanceof DeliveryEntry.MessageSettled settled) {
             messages.remove(settled.number());
         } else if (entry instanceof Reminder reminder) {
             reminders.put(reminder.name(), reminder);
-        } else if (entry instanceof LedgerEntry.Unneeded canceled) {
+        } else if (entry instanceof DeliveryEntry.ReminderRemoved canceled) {
             reminders.remove(canceled.name());
-        } else if (entry instanceof Incoming incoming) {
-            handled.put(incoming.origin(), incoming);
-        } else if (entry instanceof LedgerEntry.Life begun) {
-            life = begun.life();
+        } else if (entry instanceof HandledMessage handled) {
+            inbox.put(handled.origin(), handled);
+        } else if (entry instanceof DeliveryEntry.Generation generationEntry) {
+            generation = generationEntry.id();
         }
     }
 
     /** The outbox, which includes messages that were answered if the entity has not stored that yet. */
-    Collection<Outgoing> messages() {
+    Collection<OutgoingMessage> messages() {
         return messages.values();
     }
 
@@ -55,12 +55,12 @@ final class PendingWork {
     }
 
     /** Distinguishes the messages of this entity from those of an erased one with the same id. */
-    long life() {
-        return life;
+    long generation() {
+        return generation;
     }
 
     /** The latest message that this entity has handled from a sender, with its reply. */
-    Optional<Incoming> lastHandled(SendKey.Origin sender) {
-        return Optional.ofNullable(handled.get(sender));
+    Optional<HandledMessage> lastHandled(OutboxMessageKey.Origin sender) {
+        return Optional.ofNullable(inbox.get(sender));
     }
 }

@@ -3,23 +3,23 @@ package dev.muster.sharding.startup;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.Forwarder;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.DeferredReaction;
-import dev.muster.sharding.delivery.LedgerEntry.Incoming;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.release.Contract;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.delivery.DeferredOutboxReply;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.release.ReleaseContract;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.Verdict;
-import dev.muster.sharding.saga.Phase;
-import dev.muster.sharding.schema.Comparison;
-import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.schema.SchemaComparison;
 import dev.muster.sharding.storage.StoredState;
 import java.time.Duration;
 import java.util.Collection;
@@ -51,10 +51,10 @@ final class PendingWorkCheck {
     private static final Duration MESSAGE_HORIZON = Duration.ofHours(2);
 
     private final StoreScanner scanner;
-    private final Contract contract;
-    private final SortedMap<String, TypeProtocol> own = new TreeMap<>();
-    private final Set<String> dropped;
-    private final int loweredLimit;
+    private final ReleaseContract contract;
+    private final SortedMap<String, TypeProtocol> localProtocols = new TreeMap<>();
+    private final Set<String> droppedTypes;
+    private final int loweredLimitBytes;
 
     /** By entity type, the requests of which this release may not accept every stored value. */
     private final SortedMap<String, SortedSet<String>> changedRequests = new TreeMap<>();
@@ -65,34 +65,34 @@ final class PendingWorkCheck {
     /**
      * Compares the protocols, which reads nothing from the store.
      *
-     * @param dropped the types of the contract that this release does not have and that must have no pending work
-     * @param loweredLimit the size limit for messages in bytes if it is lower than before; otherwise {@link Integer#MAX_VALUE}
+     * @param droppedTypes the types of the contract that this release does not have and that must have no pending work
+     * @param loweredLimitBytes the size limit for messages in bytes if it is lower than before; otherwise {@link Integer#MAX_VALUE}
      */
     PendingWorkCheck(
             StoreScanner scanner,
-            Contract contract,
+            ReleaseContract contract,
             Collection<TypeProtocol> protocols,
-            Set<String> dropped,
-            int loweredLimit) {
+            Set<String> droppedTypes,
+            int loweredLimitBytes) {
         this.scanner = scanner;
         this.contract = contract;
-        this.dropped = new TreeSet<>(dropped);
-        this.loweredLimit = loweredLimit;
+        this.droppedTypes = new TreeSet<>(droppedTypes);
+        this.loweredLimitBytes = loweredLimitBytes;
         for (TypeProtocol protocol : protocols) {
-            contract.requestWritersOf(protocol.name()).forEach(before -> compare(before, protocol));
+            contract.requestWriterSchemas(protocol.name()).forEach(previous -> collectChanges(previous, protocol));
         }
     }
 
-    private void compare(Forms before, TypeProtocol protocol) {
-        own.put(protocol.name(), protocol);
-        Comparison comparison = new Comparison(before, protocol.forms(), name -> true);
-        for (String request : before.readableRequests()) {
-            if (!comparison.readsEveryRequest(request)) {
+    private void collectChanges(EntitySchema previous, TypeProtocol protocol) {
+        localProtocols.put(protocol.name(), protocol);
+        SchemaComparison comparison = new SchemaComparison(previous, protocol.schema(), name -> true);
+        for (String request : previous.readableRequestNames()) {
+            if (!comparison.canReadEveryRequestValue(request)) {
                 changedRequests
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
             }
-            if (!comparison.readsEveryReply(request)) {
+            if (!comparison.canReadEveryReplyValue(request)) {
                 changedReplies
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
@@ -108,79 +108,80 @@ final class PendingWorkCheck {
     /**
      * Returns the reason to refuse the release, with its remedy; empty if there is none.
      *
-     * @param shards how many wake-up schedules a type may have
+     * @param shardCountByType how many wake-up schedules a type may have
      */
-    Optional<String> findObstacle(ToIntFunction<String> shards) {
-        if (dropped.isEmpty()
+    Optional<String> findRejectionReason(ToIntFunction<String> shardCountByType) {
+        if (droppedTypes.isEmpty()
                 && changedRequests.isEmpty()
                 && changedReplies.isEmpty()
-                && loweredLimit == Integer.MAX_VALUE) {
+                && loweredLimitBytes == Integer.MAX_VALUE) {
             return Optional.empty();
         }
         LOG.info(
                 "Checking that this release can finish the pending work in the store; dropped types {}, changed requests {},"
                         + " changed replies {}",
-                dropped,
+                droppedTypes,
                 changedRequests,
                 changedReplies);
-        SortedSet<String> types = new TreeSet<>(own.keySet());
-        types.addAll(dropped);
+        SortedSet<String> types = new TreeSet<>(localProtocols.keySet());
+        types.addAll(droppedTypes);
         for (String name : types) {
-            Forms type = contract.readerOf(name).orElseThrow();
-            Optional<String> obstacle =
-                    findRunningWorkflow(type).or(() -> findInSchedules(type, shards.applyAsInt(name)));
-            if (obstacle.isPresent()) {
-                return obstacle;
+            EntitySchema type = contract.readerSchema(name).orElseThrow();
+            Optional<String> reason =
+                    findRunningWorkflow(type).or(() -> checkScheduledEntities(type, shardCountByType.applyAsInt(name)));
+            if (reason.isPresent()) {
+                return reason;
             }
         }
         return Optional.empty();
     }
 
     /** A workflow that waits for a signal without a deadline is in no schedule, so the states are read. */
-    private Optional<String> findRunningWorkflow(Forms type) {
-        if (!dropped.contains(type.owner()) || !type.isWorkflow()) {
+    private Optional<String> findRunningWorkflow(EntitySchema type) {
+        if (!droppedTypes.contains(type.typeName()) || !type.isWorkflow()) {
             return Optional.empty();
         }
         return scanner.findInStates(
-                type.owner(),
-                persistenceId -> scanner.state(persistenceId)
+                type.typeName(),
+                persistenceId -> scanner.readState(persistenceId)
                         .filter(PendingWorkCheck::isRunning)
                         .map(running -> {
-                            String id = persistenceId.substring(type.owner().length() + 1);
-                            return droppedWith(
-                                    type.owner(),
-                                    "the workflow " + new EntityName(type.owner(), id) + " is still running");
+                            String id = persistenceId.substring(type.typeName().length() + 1);
+                            return droppedTypeMessage(
+                                    type.typeName(),
+                                    "the workflow " + new EntityName(type.typeName(), id) + " is still running");
                         }));
     }
 
     private static boolean isRunning(StoredState workflow) {
-        String phase = WireCodec.tree(workflow.state().cbor().bytes())
+        String phase = WireCodec.readTree(workflow.state().cbor().bytes())
                 .path("progress")
                 .path("phase")
                 .asText();
-        return phase.equals(Phase.RUNNING.name()) || phase.equals(Phase.UNDOING.name());
+        return phase.equals(SagaPhase.RUNNING.name()) || phase.equals(SagaPhase.UNDOING.name());
     }
 
-    private Optional<String> findInSchedules(Forms type, int shards) {
-        boolean remindersMatter = dropped.contains(type.owner()) || changedRequests.containsKey(type.owner());
+    private Optional<String> checkScheduledEntities(EntitySchema type, int shards) {
+        boolean remindersMatter =
+                droppedTypes.contains(type.typeName()) || changedRequests.containsKey(type.typeName());
         long horizonMillis = remindersMatter ? Long.MAX_VALUE : System.currentTimeMillis() + MESSAGE_HORIZON.toMillis();
-        return scanner.find(IntStream.range(0, shards).boxed().toList(), shard -> {
+        return scanner.findFirstInParallel(IntStream.range(0, shards).boxed().toList(), shard -> {
             for (Map.Entry<String, Long> wakeup :
-                    scanner.schedule(type.owner(), shard).entrySet()) {
-                Optional<String> obstacle =
+                    scanner.readWakeupSchedule(type.typeName(), shard).entrySet()) {
+                Optional<String> reason =
                         wakeup.getValue() <= horizonMillis ? checkEntity(type, wakeup.getKey()) : Optional.empty();
-                if (obstacle.isPresent()) {
-                    return obstacle;
+                if (reason.isPresent()) {
+                    return reason;
                 }
             }
             return Optional.empty();
         });
     }
 
-    private Optional<String> checkEntity(Forms type, String id) {
-        EntityName entity = new EntityName(type.owner(), id);
-        PendingWork work = scanner.pendingWork(type, id);
-        SendKey.Origin origin = new SendKey.Origin(entity, work.life());
+    private Optional<String> checkEntity(EntitySchema type, String id) {
+        EntityName entity = new EntityName(type.typeName(), id);
+        PendingWork work = scanner.readPendingWork(type, id);
+        OutboxMessageKey.Origin origin = new OutboxMessageKey.Origin(entity, work.generation());
         return work.reminders().stream()
                 .flatMap(reminder -> checkReminder(entity, reminder).stream())
                 .findFirst()
@@ -190,67 +191,68 @@ final class PendingWorkCheck {
     }
 
     private Optional<String> checkReminder(EntityName entity, Reminder reminder) {
-        DeferredReaction deferred = DeferredReaction.of(reminder);
+        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(reminder);
         if (deferred != null) {
-            return checkDeferredReaction(entity, deferred);
+            return checkDeferredReplyHandler(entity, deferred);
         }
-        String pending = entity + " has the pending reminder [" + reminder.name() + "]";
-        return dropped.contains(entity.type())
-                ? Optional.of(droppedWith(entity.type(), pending))
-                : checkRequest(entity.type(), reminder.request(), pending);
+        String description = entity + " has the pending reminder [" + reminder.name() + "]";
+        return droppedTypes.contains(entity.type())
+                ? Optional.of(droppedTypeMessage(entity.type(), description))
+                : checkRequest(entity.type(), reminder.request(), description);
     }
 
     /** The handler of a deferred reply gets the message and the reply, so both are decoded with the receiver's protocol. */
-    private Optional<String> checkDeferredReaction(EntityName sender, DeferredReaction deferred) {
-        Outgoing message = deferred.message();
+    private Optional<String> checkDeferredReplyHandler(EntityName sender, DeferredOutboxReply deferred) {
+        OutgoingMessage message = deferred.message();
         String receiverType = message.to().type();
-        String pending = sender + " has not yet handled the answer to its message "
+        String description = sender + " has not yet handled the answer to its message "
                 + message.message().name() + " to " + message.to();
         return Stream.of(sender.type(), receiverType)
-                .filter(dropped::contains)
+                .filter(droppedTypes::contains)
                 .findFirst()
-                .map(type -> droppedWith(type, pending))
-                .or(() -> checkRequest(receiverType, message.message(), pending))
-                .or(() -> checkReply(message, () -> Optional.of(deferred.answer()), pending));
+                .map(type -> droppedTypeMessage(type, description))
+                .or(() -> checkRequest(receiverType, message.message(), description))
+                .or(() -> checkReply(message, () -> Optional.of(deferred.answer()), description));
     }
 
-    private Optional<String> checkMessage(SendKey.Origin origin, Outgoing message) {
+    private Optional<String> checkMessage(OutboxMessageKey.Origin origin, OutgoingMessage message) {
         String senderType = origin.sender().type();
         String receiverType = message.to().type();
-        Encoded request = message.message();
-        String pending = origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
-        if (dropped.contains(senderType)) {
+        EncodedValue request = message.message();
+        String description = origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
+        if (droppedTypes.contains(senderType)) {
             // A sender stores up to a second late that it has the answer, so the receiver's inbox decides.
-            boolean isHandled = lastHandled(origin, message)
+            boolean isHandled = findLastHandled(origin, message)
                     .filter(last -> last.number() >= message.number())
                     .isPresent();
-            return isHandled ? Optional.empty() : Optional.of(droppedWith(senderType, pending));
+            return isHandled ? Optional.empty() : Optional.of(droppedTypeMessage(senderType, description));
         }
-        if (dropped.contains(receiverType)) {
-            return Optional.of(droppedWith(receiverType, pending));
+        if (droppedTypes.contains(receiverType)) {
+            return Optional.of(droppedTypeMessage(receiverType, description));
         }
-        if (request.cbor().size() > loweredLimit) {
-            return Optional.of("muster.largest-message was lowered to " + loweredLimit + " bytes, but " + pending
-                    + " of " + request.cbor().size()
-                    + " bytes. Keep the previous limit until the message has been delivered");
+        if (request.cbor().size() > loweredLimitBytes) {
+            return Optional.of(
+                    "muster.largest-message was lowered to " + loweredLimitBytes + " bytes, but " + description
+                            + " of " + request.cbor().size()
+                            + " bytes. Keep the previous limit until the message has been delivered");
         }
         // The receiver answers a resent message with the reply that it has stored.
-        Supplier<Optional<Answer>> stored = () -> lastHandled(origin, message)
+        Supplier<Optional<EncodedReply>> storedReply = () -> findLastHandled(origin, message)
                 .filter(last -> last.number() == message.number())
-                .map(Incoming::answer);
-        return checkRequest(receiverType, request, pending).or(() -> checkReply(message, stored, pending));
+                .map(HandledMessage::answer);
+        return checkRequest(receiverType, request, description).or(() -> checkReply(message, storedReply, description));
     }
 
-    private Optional<String> checkRequest(String type, Encoded request, String pending) {
-        TypeProtocol protocol = own.get(type);
-        if (protocol == null || !contains(changedRequests, type, request)) {
+    private Optional<String> checkRequest(String type, EncodedValue request, String description) {
+        TypeProtocol protocol = localProtocols.get(type);
+        if (protocol == null || !containsRequest(changedRequests, type, request)) {
             return Optional.empty();
         }
         try {
-            protocol.request(request);
+            protocol.decodeRequest(request);
             return Optional.empty();
-        } catch (NotYet | UnserializableMessage unreadable) {
-            return Optional.of(pending + ", which this release cannot read: " + unreadable.getMessage()
+        } catch (ReleaseMismatchException | UnserializableMessage unreadable) {
+            return Optional.of(description + ", which this release cannot read: " + unreadable.getMessage()
                     + ". Keep the record " + request.name()
                     + " as it was stored, and either handle it or convert it with"
                     + " upcastRequest(...) in the constructor of " + type
@@ -258,38 +260,41 @@ final class PendingWorkCheck {
         }
     }
 
-    private Optional<String> checkReply(Outgoing message, Supplier<Optional<Answer>> stored, String pending) {
-        TypeProtocol protocol = own.get(message.to().type());
-        if (protocol == null || !contains(changedReplies, protocol.name(), message.message())) {
+    private Optional<String> checkReply(
+            OutgoingMessage message, Supplier<Optional<EncodedReply>> storedReply, String description) {
+        TypeProtocol protocol = localProtocols.get(message.to().type());
+        if (protocol == null || !containsRequest(changedReplies, protocol.name(), message.message())) {
             return Optional.empty();
         }
         try {
-            stored.get()
-                    .filter(answer -> answer.verdict() == Verdict.SUCCESS)
-                    .ifPresent(answer -> protocol.reply(protocol.requestClass(message.message()), answer.value()));
+            storedReply
+                    .get()
+                    .filter(answer -> answer.status() == ReplyStatus.SUCCESS)
+                    .ifPresent(
+                            answer -> protocol.decodeReply(protocol.requestClass(message.message()), answer.value()));
             return Optional.empty();
         } catch (UnserializableMessage unreadable) {
-            return Optional.of(pending + ", whose stored reply this release cannot read: " + unreadable.getMessage()
+            return Optional.of(description + ", whose stored reply this release cannot read: " + unreadable.getMessage()
                     + ". Keep the type of the reply, or run the release that stored it until the sender has the reply");
         }
     }
 
-    private Optional<Incoming> lastHandled(SendKey.Origin origin, Outgoing message) {
-        return contract.readerOf(message.to().type())
+    private Optional<HandledMessage> findLastHandled(OutboxMessageKey.Origin origin, OutgoingMessage message) {
+        return contract.readerSchema(message.to().type())
                 .flatMap(receiver ->
-                        scanner.pendingWork(receiver, message.to().id()).lastHandled(origin));
+                        scanner.readPendingWork(receiver, message.to().id()).lastHandled(origin));
     }
 
-    private static boolean contains(Map<String, SortedSet<String>> requests, String type, Encoded request) {
+    private static boolean containsRequest(Map<String, SortedSet<String>> requests, String type, EncodedValue request) {
         SortedSet<String> names = requests.get(type);
         return names != null && names.contains(request.name());
     }
 
-    private static String droppedWith(String type, String pending) {
-        String missing = type.equals(WireNames.of(Forwarder.class))
+    private static String droppedTypeMessage(String type, String description) {
+        String missing = type.equals(WireNames.nameOf(Forwarder.class))
                 ? "this release has no consumers"
                 : "this release does not have the entity type " + type;
-        return missing + ", but " + pending + ". Run a release that has it until its work is done, or add \"" + type
+        return missing + ", but " + description + ". Run a release that has it until its work is done, or add \"" + type
                 + "\" to " + StoreChecks.RETIRED_TYPES
                 + " to abandon that work. Other nodes that host the type keep serving it";
     }

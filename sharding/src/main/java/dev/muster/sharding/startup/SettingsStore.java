@@ -1,7 +1,7 @@
 package dev.muster.sharding.startup;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
  */
 final class SettingsStore {
     private static final String PERSISTENCE_ID = "muster settings|";
-    private static final String FORM = "settings";
+    private static final String WIRE_NAME = "settings";
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int MAX_BACKOFF_MILLIS = 200;
 
@@ -37,26 +37,27 @@ final class SettingsStore {
 
     /** Reads the record without taking its fence. */
     SettingsRecord read() {
-        return retry(
-                () -> scanner.state(PERSISTENCE_ID).map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
+        return withRetries(() ->
+                scanner.readState(PERSISTENCE_ID).map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
     }
 
     /** Replaces the record atomically, and writes nothing if {@code change} leaves it as it is. The function may run several times. */
     void update(UnaryOperator<SettingsRecord> change) {
-        retry(() -> {
-            SettingsRecord seen = read();
-            return change.apply(seen).equals(seen) ? seen : replace(change);
+        withRetries(() -> {
+            SettingsRecord current = read();
+            return change.apply(current).equals(current) ? current : readAndReplace(change);
         });
     }
 
     /** Reading takes the fence, so the write fails if another node has read the record since. */
-    private SettingsRecord replace(UnaryOperator<SettingsRecord> change) {
-        DurableStateUpdateStore<Object> states = TypeStorage.states(system);
+    private SettingsRecord readAndReplace(UnaryOperator<SettingsRecord> change) {
+        DurableStateUpdateStore<Object> states = TypeStorage.durableStateStore(system);
         GetObjectResult<Object> found = await(states.getObject(PERSISTENCE_ID));
         SettingsRecord next = change.apply(
                 found.value().map(value -> decode((StoredState) value)).orElse(SettingsRecord.EMPTY));
         Cbor text = new Cbor(next.toText().getBytes(StandardCharsets.UTF_8));
-        await(states.upsertObject(PERSISTENCE_ID, found.revision() + 1, new StoredState(new Encoded(FORM, text)), ""));
+        await(states.upsertObject(
+                PERSISTENCE_ID, found.revision() + 1, new StoredState(new EncodedValue(WIRE_NAME, text)), ""));
         return next;
     }
 
@@ -65,35 +66,35 @@ final class SettingsStore {
     }
 
     /** Nodes that start together take the fence from each other, and the store itself may still be starting. */
-    private static SettingsRecord retry(Supplier<SettingsRecord> attempt) {
+    private static SettingsRecord withRetries(Supplier<SettingsRecord> attempt) {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             try {
                 return attempt.get();
             } catch (IllegalStateException failure) {
                 if (System.nanoTime() - deadlineNanos >= 0) {
-                    throw failed(failure);
+                    throw newStartupFailure(failure);
                 }
             }
             try {
                 Thread.sleep(ThreadLocalRandom.current().nextInt(MAX_BACKOFF_MILLIS));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new StartRefused("the start was interrupted while the node read the stored settings", e);
+                throw new StartupRejectedException("Startup was interrupted while reading the stored settings", e);
             }
         }
     }
 
-    private static StartRefused failed(IllegalStateException failure) {
-        return new StartRefused(
-                "failed for " + TIMEOUT.toSeconds()
-                        + " s to access the settings in the store; check that the store works: " + failure.getMessage(),
+    private static StartupRejectedException newStartupFailure(IllegalStateException failure) {
+        return new StartupRejectedException(
+                "Failed to access the stored settings for " + TIMEOUT.toSeconds()
+                        + " s; check that the store is reachable: " + failure.getMessage(),
                 failure);
     }
 
-    private static <T> T await(CompletionStage<T> answer) {
+    private static <T> T await(CompletionStage<T> stage) {
         try {
-            return answer.toCompletableFuture().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+            return stage.toCompletableFuture().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

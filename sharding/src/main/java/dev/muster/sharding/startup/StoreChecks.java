@@ -4,10 +4,10 @@ import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
-import dev.muster.sharding.codec.Protocols;
+import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.placement.TypeRoles;
-import dev.muster.sharding.release.Contract;
+import dev.muster.sharding.release.ReleaseContract;
 import dev.muster.sharding.release.ReleaseRoles;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 
 /**
  * Refuses the start of a node that would strand stored data, because a setting differs from the one that the data was written with, or because its
- * release cannot finish pending work. Events and states are checked by the {@link Contract}.
+ * release cannot finish pending work. Events and states are checked by the {@link ReleaseContract}.
  *
- * <p>The checks run {@linkplain #beforeJoin before the node joins}, so that a refused node has had no effect on the cluster. They are completed
- * {@linkplain #afterJoin once it is up}, for three reasons. Members of another release only now stop storing requests that this one cannot read. Only
+ * <p>The checks run {@linkplain #checkBeforeJoin before the node joins}, so that a refused node has had no effect on the cluster. They are completed
+ * {@linkplain #checkAfterJoin once it is up}, for three reasons. Members of another release only now stop storing requests that this one cannot read. Only
  * now is it known whether another member hosts a type that this node lacks. And only now has the cluster confirmed the number of shards, so that a
  * misconfigured node cannot record a wrong one.
  *
@@ -48,15 +48,15 @@ public final class StoreChecks {
     private static final String CLUSTER_NAME = "muster.cluster-name";
     private static final String LARGEST_MESSAGE = "muster.largest-message";
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
-    private static final List<String> CHANGEABLE = List.of(SHARDS, CLUSTER_NAME, EVENT_LOG);
+    private static final List<String> CHANGEABLE_SETTINGS = List.of(SHARDS, CLUSTER_NAME, EVENT_LOG);
 
     /** The name of the cluster that hosts a type; empty once it has dropped the type with nothing pending. */
     private static final String HOSTED_BY = "hosted-by";
 
     /** The scope of the log of durable keys. No entity type has a colon in its name. */
-    private static final String DURABLE_KEYS = "muster:durable-keys";
+    private static final String DURABLE_KEYS_SCOPE = "muster:durable-keys";
 
-    private static final Duration RETRY_TIME = Duration.ofSeconds(30);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
     private static final int DEFAULT_SHARDS = 256;
     private static final int MAX_LISTED_CANDIDATES = 8;
     private static final Logger LOG = OneLineLogger.of(StoreChecks.class);
@@ -68,15 +68,15 @@ public final class StoreChecks {
     private final UnaryOperator<String> durableLogIds;
     private final String protocolHash;
     private final StoreScanner scanner;
-    private final SettingsStore store;
+    private final SettingsStore settingsStore;
     private final Collection<TypeProtocol> protocols;
-    private final SortedSet<String> remembered = new TreeSet<>();
+    private final SortedSet<String> rememberedTypes = new TreeSet<>();
 
     /** The types of this node that have something in the store. */
-    private final SortedMap<String, TypeProtocol> types = new TreeMap<>();
+    private final SortedMap<String, TypeProtocol> storedTypes = new TreeMap<>();
 
     /** The contract as it was checked before the join. */
-    private Contract checked = Contract.NONE;
+    private ReleaseContract contractBeforeJoin = ReleaseContract.EMPTY;
 
     /**
      * For a node that uses a store and already hosts its entity types.
@@ -95,15 +95,15 @@ public final class StoreChecks {
         this.clusterName = config.getString(CLUSTER_NAME);
         this.durableLogIds = durableLogIds;
         this.protocolHash = protocolHash;
-        this.scanner = new StoreScanner(views, RETRY_TIME);
-        this.store = new SettingsStore(system, scanner);
-        this.protocols = Protocols.of(system).all();
+        this.scanner = new StoreScanner(views, RETRY_TIMEOUT);
+        this.settingsStore = new SettingsStore(system, scanner);
+        this.protocols = ProtocolRegistry.of(system).all();
         entityTypes.stream()
                 .filter(type -> type.settings().remember() == Remember.ENTITIES)
-                .forEach(type -> remembered.add(type.name()));
+                .forEach(type -> rememberedTypes.add(type.name()));
         protocols.stream()
-                .filter(protocol -> protocol.isStored() || remembered.contains(protocol.name()))
-                .forEach(protocol -> types.put(protocol.name(), protocol));
+                .filter(protocol -> protocol.isPersistent() || rememberedTypes.contains(protocol.name()))
+                .forEach(protocol -> storedTypes.put(protocol.name(), protocol));
     }
 
     /**
@@ -111,11 +111,11 @@ public final class StoreChecks {
      *
      * @throws IllegalArgumentException if one has an entry that cannot be meant
      */
-    public static void validate(Config config, List<EntityType<?>> entityTypes) {
+    public static void validateConfig(Config config, List<EntityType<?>> entityTypes) {
         for (String key : config.getStringList(CHANGED_SETTINGS)) {
-            if (!CHANGEABLE.contains(key)) {
+            if (!CHANGEABLE_SETTINGS.contains(key)) {
                 throw new IllegalArgumentException(
-                        CHANGED_SETTINGS + " may contain only " + CHANGEABLE + ", but contains " + key);
+                        CHANGED_SETTINGS + " may contain only " + CHANGEABLE_SETTINGS + ", but contains " + key);
             }
         }
         for (EntityType<?> type : entityTypes) {
@@ -130,17 +130,17 @@ public final class StoreChecks {
      * Runs the checks that need no cluster.
      *
      * @param contract as it is before this release is added to it
-     * @throws StartRefused with the cause and the remedy
+     * @throws StartupRejectedException with the cause and the remedy
      */
-    public void beforeJoin(Contract contract) {
-        checked = contract;
-        SettingsRecord record = store.read();
+    public void checkBeforeJoin(ReleaseContract contract) {
+        contractBeforeJoin = contract;
+        SettingsRecord record = settingsStore.read();
         requireSameSettings(record);
-        requireShardsFitData(contract, record);
+        requireShardCountMatchesData(contract, record);
 
-        PendingWorkCheck check =
-                new PendingWorkCheck(scanner, contract, protocols, droppedBeforeJoin(record), loweredLimit(record));
-        require(check, record);
+        PendingWorkCheck check = new PendingWorkCheck(
+                scanner, contract, protocols, findDroppedTypesBeforeJoin(record), loweredLimitBytes(record));
+        requireNoBlockingWork(check, record);
         check.changedReplies()
                 .forEach((type, requests) -> LOG.warn(
                         "The replies of {} to {} have changed. If one was stored for once(...) and this release cannot decode it,"
@@ -149,7 +149,7 @@ public final class StoreChecks {
                         requests));
         if (contract.types().isEmpty()) {
             // This tells the nodes that start together with this one that the store has no older data to examine.
-            store.update(this::withOwnTypes);
+            settingsStore.update(this::withLocalTypes);
         }
     }
 
@@ -157,25 +157,26 @@ public final class StoreChecks {
      * Completes the checks, and records the settings of this node.
      *
      * @param contract as it is now that the node is up
-     * @throws StartRefused with the cause and the remedy
+     * @throws StartupRejectedException with the cause and the remedy
      */
-    public void afterJoin(Contract contract) {
-        SettingsRecord record = store.read();
+    public void checkAfterJoin(ReleaseContract contract) {
+        SettingsRecord record = settingsStore.read();
         // A type that the contract's release does not host has been dropped if no member hosts it either.
-        Set<String> unhosted =
-                dropped(contract, record, type -> checked.absent().contains(type) && !isHostedByMember(type));
+        Set<String> unhosted = findDroppedTypes(
+                contract, record, type -> contractBeforeJoin.absentTypes().contains(type) && !isHostedByMember(type));
         Set<String> dropped = new TreeSet<>(unhosted);
-        boolean mustRepeat =
-                isFirstOfItsRelease() || checked.types().keySet().stream().anyMatch(type -> !isSame(contract, type));
+        boolean mustRepeat = isFirstMemberOfNewRelease()
+                || contractBeforeJoin.types().keySet().stream().anyMatch(type -> !isSchemaUnchanged(contract, type));
         if (mustRepeat) {
-            dropped.addAll(droppedBeforeJoin(record));
+            dropped.addAll(findDroppedTypesBeforeJoin(record));
         }
         if (mustRepeat || !dropped.isEmpty()) {
-            require(new PendingWorkCheck(scanner, contract, protocols, dropped, Integer.MAX_VALUE), record);
+            requireNoBlockingWork(
+                    new PendingWorkCheck(scanner, contract, protocols, dropped, Integer.MAX_VALUE), record);
         }
-        store.update(found -> {
+        settingsStore.update(found -> {
             requireSameSettings(found);
-            SettingsRecord next = withOwnSettings(withOwnTypes(found));
+            SettingsRecord next = withLocalSettings(withLocalTypes(found));
             for (String type : unhosted) {
                 // Later starts need not examine a type that was dropped with nothing pending.
                 next = isHostedByMember(type) ? next : next.with(type, HOSTED_BY, "");
@@ -185,32 +186,35 @@ public final class StoreChecks {
     }
 
     /** Leaves out the absent types, which may belong to a newer release that is still being rolled out. */
-    private Set<String> droppedBeforeJoin(SettingsRecord record) {
-        return dropped(checked, record, type -> !checked.absent().contains(type));
+    private Set<String> findDroppedTypesBeforeJoin(SettingsRecord record) {
+        return findDroppedTypes(
+                contractBeforeJoin,
+                record,
+                type -> !contractBeforeJoin.absentTypes().contains(type));
     }
 
-    private boolean isSame(Contract contract, String type) {
-        return presentLines(checked, type).equals(presentLines(contract, type));
+    private boolean isSchemaUnchanged(ReleaseContract contract, String type) {
+        return currentLines(contractBeforeJoin, type).equals(currentLines(contract, type));
     }
 
-    private static List<String> presentLines(Contract contract, String type) {
-        Contract.Terms terms = contract.types().get(type);
-        return terms == null ? List.of() : terms.present();
+    private static List<String> currentLines(ReleaseContract contract, String type) {
+        ReleaseContract.TypeContract typeContract = contract.types().get(type);
+        return typeContract == null ? List.of() : typeContract.currentLines();
     }
 
-    private void require(PendingWorkCheck check, SettingsRecord record) {
-        Optional<String> obstacle = check.findObstacle(type -> record.get(type, SHARDS)
+    private void requireNoBlockingWork(PendingWorkCheck check, SettingsRecord record) {
+        Optional<String> reason = check.findRejectionReason(type -> record.get(type, SHARDS)
                 .map(Integer::parseInt)
-                .orElse(types.containsKey(type) ? shards : ShardEvidence.MAX_SHARDS));
-        if (obstacle.isPresent()) {
-            throw new StartRefused(obstacle.get());
+                .orElse(storedTypes.containsKey(type) ? shards : ShardCountEvidence.MAX_SHARDS));
+        if (reason.isPresent()) {
+            throw new StartupRejectedException(reason.get());
         }
     }
 
     /** The types of this cluster that this release neither has nor retires. */
-    private Set<String> dropped(Contract contract, SettingsRecord record, Predicate<String> condition) {
+    private Set<String> findDroppedTypes(ReleaseContract contract, SettingsRecord record, Predicate<String> condition) {
         Set<String> dropped = new TreeSet<>(contract.types().keySet());
-        dropped.removeAll(types.keySet());
+        dropped.removeAll(storedTypes.keySet());
         config.getStringList(RETIRED_TYPES).forEach(dropped::remove);
         dropped.removeIf(
                 type -> !record.get(type, HOSTED_BY).orElse(clusterName).equals(clusterName));
@@ -218,27 +222,27 @@ public final class StoreChecks {
         return dropped;
     }
 
-    private int loweredLimit(SettingsRecord record) {
-        int limit = Protocols.of(system).limit().bytes();
-        boolean isLowered = types.keySet().stream()
+    private int loweredLimitBytes(SettingsRecord record) {
+        int limit = ProtocolRegistry.of(system).messageLimit().bytes();
+        boolean isLowered = storedTypes.keySet().stream()
                 .flatMap(type -> record.get(type, LARGEST_MESSAGE).stream())
                 .anyMatch(stored -> Integer.parseInt(stored) > limit);
         return isLowered ? limit : Integer.MAX_VALUE;
     }
 
     private void requireSameSettings(SettingsRecord record) {
-        types.forEach((name, protocol) -> fixedSettings(protocol)
+        storedTypes.forEach((name, protocol) -> fixedSettings(protocol)
                 .forEach((key, value) -> record.get(name, key)
-                        .filter(stored -> !stored.equals(value) && !isChanged(key))
+                        .filter(stored -> !stored.equals(value) && !isChangeConfirmed(key))
                         .ifPresent(stored -> {
-                            throw differs("the entities of " + name, key, stored, value);
+                            throw newSettingMismatch("the entities of " + name, key, stored, value);
                         })));
-        if (hasDurableKeys() && !isChanged(CLUSTER_NAME)) {
-            record.get(DURABLE_KEYS, CLUSTER_NAME)
+        if (hasDurableKeys() && !isChangeConfirmed(CLUSTER_NAME)) {
+            record.get(DURABLE_KEYS_SCOPE, CLUSTER_NAME)
                     .filter(stored -> !stored.equals(clusterName))
                     .filter(stored -> hasDurableLog(stored) && !hasDurableLog(clusterName))
                     .ifPresent(stored -> {
-                        throw differs("the durable keys", CLUSTER_NAME, stored, clusterName);
+                        throw newSettingMismatch("the durable keys", CLUSTER_NAME, stored, clusterName);
                     });
         }
     }
@@ -254,22 +258,24 @@ public final class StoreChecks {
         return values;
     }
 
-    private static StartRefused differs(String data, String key, String stored, String own) {
+    private static StartupRejectedException newSettingMismatch(
+            String dataDescription, String key, String stored, String configured) {
         String consequence = switch (key) {
             case SHARDS -> "Reminders, unsent messages and remembered entities are found by their shard";
-            case CLUSTER_NAME -> "Under another name the cluster starts without them";
+            case CLUSTER_NAME -> "Under another name, the cluster starts without those keys";
             default -> "Consumers miss the events that are stored while it is null";
         };
         String condition = key.equals(SHARDS) ? "If there are none of these" : "To accept that";
-        return new StartRefused(data + " were stored with " + key + " = " + stored + ", but this node has " + own + ". "
+        return new StartupRejectedException(dataDescription + " were stored with " + key + " = " + stored
+                + ", but this node has " + configured + ". "
                 + consequence + ". Set " + key + " to " + stored + ". " + condition + ", add \"" + key + "\" to "
                 + CHANGED_SETTINGS + " instead");
     }
 
     /** Where the record does not vouch for the number of shards, the data has to. */
-    private void requireShardsFitData(Contract contract, SettingsRecord record) {
-        ShardEvidence evidence = new ShardEvidence();
-        for (String type : types.keySet()) {
+    private void requireShardCountMatchesData(ReleaseContract contract, SettingsRecord record) {
+        ShardCountEvidence evidence = new ShardCountEvidence();
+        for (String type : storedTypes.keySet()) {
             Optional<String> stored = record.get(type, SHARDS);
             if (stored.equals(Optional.of(Integer.toString(shards)))) {
                 continue;
@@ -277,24 +283,27 @@ public final class StoreChecks {
             // A new store cannot be told from one that is older than contracts, and must not pay for a full search.
             boolean isProbablyNew =
                     contract.types().isEmpty() || record.get(type, HOSTED_BY).isPresent();
-            int depth = stored.map(Integer::parseInt)
-                    .orElse(isProbablyNew ? Math.max(shards, DEFAULT_SHARDS) : ShardEvidence.MAX_SHARDS);
+            int shardsToScan = stored.map(Integer::parseInt)
+                    .orElse(isProbablyNew ? Math.max(shards, DEFAULT_SHARDS) : ShardCountEvidence.MAX_SHARDS);
             if (contract.types().containsKey(type) && (stored.isPresent() || !isProbablyNew)) {
-                evidence.collect(
-                        scanner, depth, shard -> scanner.schedule(type, shard).keySet());
+                evidence.collectSamples(
+                        scanner,
+                        shardsToScan,
+                        shard -> scanner.readWakeupSchedule(type, shard).keySet());
             }
-            if (remembered.contains(type)) {
-                evidence.collect(scanner, depth, shard -> scanner.remembered(type, shard));
+            if (rememberedTypes.contains(type)) {
+                evidence.collectSamples(scanner, shardsToScan, shard -> scanner.readRememberedEntities(type, shard));
             }
         }
-        if (evidence.fits(shards)) {
+        if (evidence.isConsistentWith(shards)) {
             return;
         }
-        List<Integer> candidates = evidence.candidates();
+        List<Integer> candidates = evidence.consistentShardCounts();
         if (candidates.isEmpty()) {
             LOG.warn(
-                    "This store has been used with several values of {}. The reminders and unsent messages that were stored with"
-                            + " another value than {} resume only when their entity gets a request",
+                    "This store has been used with several values of {}. Reminders and unsent "
+                            + "messages that were stored with a value other than {} resume only when their "
+                            + "entity receives a request",
                     SHARDS,
                     shards);
             return;
@@ -303,23 +312,26 @@ public final class StoreChecks {
                 ? candidates.get(0).toString()
                 : "one of " + candidates.subList(0, Math.min(candidates.size(), MAX_LISTED_CANDIDATES))
                         + (candidates.size() > MAX_LISTED_CANDIDATES ? " or a higher number" : "");
-        throw new StartRefused("the reminders, unsent messages or remembered entities in the store were stored with "
-                + SHARDS + " = " + stored + ", but this node has " + shards + " and would not find them. Set " + SHARDS
-                + " to the number that the cluster had before");
+        throw new StartupRejectedException(
+                "the reminders, unsent messages or remembered entities in the store were stored with "
+                        + SHARDS + " = " + stored + ", but this node has " + shards + " and would not find them. Set "
+                        + SHARDS
+                        + " to the number that the cluster had before");
     }
 
-    private SettingsRecord withOwnTypes(SettingsRecord record) {
+    private SettingsRecord withLocalTypes(SettingsRecord record) {
         SettingsRecord next = record;
-        for (String type : types.keySet()) {
+        for (String type : storedTypes.keySet()) {
             next = next.with(type, HOSTED_BY, clusterName);
         }
         return next;
     }
 
-    private SettingsRecord withOwnSettings(SettingsRecord record) {
-        SettingsRecord next = hasDurableKeys() ? record.with(DURABLE_KEYS, CLUSTER_NAME, clusterName) : record;
-        String limit = Integer.toString(Protocols.of(system).limit().bytes());
-        for (TypeProtocol type : types.values()) {
+    private SettingsRecord withLocalSettings(SettingsRecord record) {
+        SettingsRecord next = hasDurableKeys() ? record.with(DURABLE_KEYS_SCOPE, CLUSTER_NAME, clusterName) : record;
+        String limit =
+                Integer.toString(ProtocolRegistry.of(system).messageLimit().bytes());
+        for (TypeProtocol type : storedTypes.values()) {
             next = next.with(type.name(), LARGEST_MESSAGE, limit);
             for (Map.Entry<String, String> setting : fixedSettings(type).entrySet()) {
                 next = next.with(type.name(), setting.getKey(), setting.getValue());
@@ -328,7 +340,7 @@ public final class StoreChecks {
         return next;
     }
 
-    private boolean isChanged(String key) {
+    private boolean isChangeConfirmed(String key) {
         return config.getStringList(CHANGED_SETTINGS).contains(key);
     }
 
@@ -341,10 +353,10 @@ public final class StoreChecks {
     }
 
     /** Whether members of another release may have stored, since the first check, what this one cannot read. */
-    private boolean isFirstOfItsRelease() {
+    private boolean isFirstMemberOfNewRelease() {
         Member self = Cluster.get(system).selfMember();
         List<Member> others = otherMembers();
-        return others.stream().anyMatch(member -> ReleaseRoles.differ(member.getRoles(), protocolHash))
+        return others.stream().anyMatch(member -> ReleaseRoles.isOtherRelease(member.getRoles(), protocolHash))
                 && others.stream()
                         .noneMatch(member ->
                                 ReleaseRoles.protocolHash(member.getRoles()).equals(protocolHash)
@@ -352,7 +364,7 @@ public final class StoreChecks {
     }
 
     private boolean isHostedByMember(String type) {
-        return otherMembers().stream().anyMatch(member -> TypeRoles.isHost(member.getRoles(), type));
+        return otherMembers().stream().anyMatch(member -> TypeRoles.hostsType(member.getRoles(), type));
     }
 
     private List<Member> otherMembers() {

@@ -1,13 +1,13 @@
 package dev.muster.sharding.startup;
 
-import dev.muster.sharding.delivery.Agenda;
-import dev.muster.sharding.delivery.AgendaActor;
-import dev.muster.sharding.delivery.AgendaEntries;
-import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.delivery.WakeupEntries;
+import dev.muster.sharding.delivery.WakeupSchedule;
+import dev.muster.sharding.delivery.WakeupScheduleActor;
 import dev.muster.sharding.entity.RememberedEntities;
 import dev.muster.sharding.entity.RememberedEntitiesActor;
-import dev.muster.sharding.schema.Forms;
-import dev.muster.sharding.storage.LedgerReader;
+import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.storage.DeliveryStateReader;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;
 import java.time.Duration;
@@ -38,54 +38,56 @@ final class StoreScanner {
 
     private static final int MAX_ATTEMPTS = 3;
 
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
 
-    private final Supplier<StoreView> readers;
-    private final Duration retryTime;
+    private final Supplier<StoreView> viewFactory;
+    private final Duration retryTimeout;
 
     /**
      * Takes a new reader for each task, because a reader has a deadline.
      *
-     * @param retryTime how long a failing read is repeated
+     * @param retryTimeout how long a failing read is repeated
      */
-    StoreScanner(Supplier<StoreView> readers, Duration retryTime) {
-        this.readers = readers;
-        this.retryTime = retryTime;
+    StoreScanner(Supplier<StoreView> viewFactory, Duration retryTimeout) {
+        this.viewFactory = viewFactory;
+        this.retryTimeout = retryTimeout;
     }
 
     /** The wake-up time in epoch milliseconds of each entity in a shard's schedule. Every entity with a reminder or an unsent message is in it. */
-    SortedMap<String, Long> schedule(String type, int shard) {
+    SortedMap<String, Long> readWakeupSchedule(String type, int shard) {
         SortedMap<String, Long> wakeups = new TreeMap<>();
-        for (Object stored : history(AgendaActor.persistenceId(type, shard), true)) {
-            ((AgendaEntries) stored).entries().forEach(entry -> wakeups.put(entry.entityId(), entry.wakeMillis()));
+        for (Object stored : readSnapshotAndEvents(WakeupScheduleActor.persistenceId(type, shard), true)) {
+            ((WakeupEntries) stored).entries().forEach(entry -> wakeups.put(entry.entityId(), entry.wakeupMillis()));
         }
-        wakeups.values().removeIf(wakeMillis -> wakeMillis == Agenda.NEVER);
+        wakeups.values().removeIf(wakeMillis -> wakeMillis == WakeupSchedule.NEVER);
         return wakeups;
     }
 
     /** The remembered entities of a shard. */
-    Set<String> remembered(String type, int shard) {
+    Set<String> readRememberedEntities(String type, int shard) {
         Set<String> ids = new TreeSet<>();
-        for (Object stored : history(RememberedEntitiesActor.persistenceId(type, shard), false)) {
+        for (Object stored : readSnapshotAndEvents(RememberedEntitiesActor.persistenceId(type, shard), false)) {
             RememberedEntities change = (RememberedEntities) stored;
-            ids.addAll(change.entered());
-            change.left().forEach(ids::remove);
+            ids.addAll(change.added());
+            change.removed().forEach(ids::remove);
         }
         return ids;
     }
 
     /** The newest snapshot and the events after it. It starts over if the owner has deleted some of them in between. */
-    private List<Object> history(String persistenceId, boolean startsWithSnapshot) {
-        return read(reader -> {
+    private List<Object> readSnapshotAndEvents(String persistenceId, boolean startsWithSnapshot) {
+        return readWithRetries(view -> {
             for (int attempt = 1; ; attempt++) {
-                Optional<SelectedSnapshot> snapshot = reader.snapshot(persistenceId);
+                Optional<SelectedSnapshot> snapshot = view.readLatestSnapshot(persistenceId);
                 if (snapshot.isEmpty() && startsWithSnapshot) {
                     return List.of();
                 }
-                long from = snapshot.map(found -> found.metadata().sequenceNr()).orElse(0L);
+                long fromSequenceNr =
+                        snapshot.map(found -> found.metadata().sequenceNr()).orElse(0L);
                 List<Object> history = new ArrayList<>();
-                long highest = replay(reader, persistenceId, from + 1, event -> history.add(event.payload()));
-                if (history.size() >= highest - from || attempt == MAX_ATTEMPTS) {
+                long highestSequenceNr =
+                        replay(view, persistenceId, fromSequenceNr + 1, event -> history.add(event.payload()));
+                if (history.size() >= highestSequenceNr - fromSequenceNr || attempt == MAX_ATTEMPTS) {
                     snapshot.ifPresent(found -> history.add(0, found.snapshot()));
                     return history;
                 }
@@ -94,25 +96,28 @@ final class StoreScanner {
     }
 
     /** The pending messages and reminders of one entity. */
-    PendingWork pendingWork(Forms type, String entityId) {
-        String persistenceId = TypeStorage.persistenceIdOf(type.owner(), entityId);
+    PendingWork readPendingWork(EntitySchema type, String entityId) {
+        String persistenceId = TypeStorage.persistenceIdOf(type.typeName(), entityId);
         if (!type.isEventSourced()) {
-            return PendingWork.of(
-                    state(persistenceId).map(StoredState::ledger).stream().toList());
+            return PendingWork.of(readState(persistenceId).map(StoredState::deliveryState).stream()
+                    .toList());
         }
-        List<LedgerPart> parts = read(reader -> LedgerReader.read(
-                type.owner(), entityId, reader::snapshot, (from, into) -> replay(reader, persistenceId, from, into)));
+        List<DeliveryRecord> parts = readWithRetries(view -> DeliveryStateReader.read(
+                type.typeName(),
+                entityId,
+                view::readLatestSnapshot,
+                (fromSequenceNr, consumer) -> replay(view, persistenceId, fromSequenceNr, consumer)));
         return PendingWork.of(parts);
     }
 
     /** The stored state of a durable entity or a workflow; empty if there is none. */
-    Optional<StoredState> state(String persistenceId) {
-        return read(reader -> reader.state(persistenceId)).map(StoredState.class::cast);
+    Optional<StoredState> readState(String persistenceId) {
+        return readWithRetries(view -> view.readState(persistenceId)).map(StoredState.class::cast);
     }
 
     /** Whether any event was ever stored under an id. */
     boolean hasEvents(String persistenceId) {
-        return read(reader -> reader.highest(persistenceId)) > 0;
+        return readWithRetries(view -> view.readHighestSequenceNr(persistenceId)) > 0;
     }
 
     /** The first result of {@code check} for the persistence ids of a durable type. */
@@ -120,8 +125,8 @@ final class StoreScanner {
         Optional<String> position = Optional.empty();
         do {
             Optional<String> after = position;
-            StoreView.StateIds page = read(reader -> reader.stateIds(type, after));
-            Optional<T> found = find(page.ids(), check);
+            StoreView.StateIdPage page = readWithRetries(view -> view.readStateIds(type, after));
+            Optional<T> found = findFirstInParallel(page.ids(), check);
             if (found.isPresent()) {
                 return found;
             }
@@ -131,7 +136,7 @@ final class StoreScanner {
     }
 
     /** Applies {@code check} to the items in parallel, and returns the first result in their order. It stops soon after there is one. */
-    <I, T> Optional<T> find(List<I> items, Function<I, Optional<T>> check) {
+    <I, T> Optional<T> findFirstInParallel(List<I> items, Function<I, Optional<T>> check) {
         ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
             Thread thread = new Thread(task, "muster-store-scan");
             thread.setDaemon(true);
@@ -150,7 +155,7 @@ final class StoreScanner {
             }
             return Optional.empty();
         } catch (InterruptedException e) {
-            throw interrupted(e);
+            throw onInterrupted(e);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IllegalStateException(cause.getMessage(), cause);
@@ -159,35 +164,36 @@ final class StoreScanner {
         }
     }
 
-    private static long replay(StoreView reader, String persistenceId, long from, Consumer<PersistentRepr> into) {
-        long highest = reader.highest(persistenceId);
-        if (highest >= from) {
-            reader.replay(persistenceId, from, highest, into);
+    private static long replay(
+            StoreView view, String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        long highestSequenceNr = view.readHighestSequenceNr(persistenceId);
+        if (highestSequenceNr >= fromSequenceNr) {
+            view.replay(persistenceId, fromSequenceNr, highestSequenceNr, consumer);
         }
-        return highest;
+        return highestSequenceNr;
     }
 
     /** A scan consists of thousands of reads, so one that fails or times out is repeated. The task must have no side effects. */
-    private <T> T read(Function<StoreView, T> task) {
-        long deadlineNanos = System.nanoTime() + retryTime.toNanos();
+    private <T> T readWithRetries(Function<StoreView, T> task) {
+        long deadlineNanos = System.nanoTime() + retryTimeout.toNanos();
         while (true) {
-            try (StoreView reader = readers.get()) {
-                return task.apply(reader);
+            try (StoreView view = viewFactory.get()) {
+                return task.apply(view);
             } catch (IllegalStateException failure) {
                 if (System.nanoTime() - deadlineNanos >= 0) {
                     throw failure;
                 }
             }
             try {
-                Thread.sleep(RETRY_PAUSE.toMillis());
+                Thread.sleep(RETRY_BACKOFF.toMillis());
             } catch (InterruptedException e) {
-                throw interrupted(e);
+                throw onInterrupted(e);
             }
         }
     }
 
-    private static IllegalStateException interrupted(InterruptedException cause) {
+    private static IllegalStateException onInterrupted(InterruptedException cause) {
         Thread.currentThread().interrupt();
-        return new IllegalStateException("the start was interrupted while the node read the store", cause);
+        return new IllegalStateException("Startup was interrupted while reading the store", cause);
     }
 }

@@ -16,22 +16,22 @@ public interface StoreView extends AutoCloseable {
      *
      * @param next the position from which to continue; empty after the last page
      */
-    record StateIds(List<String> ids, Optional<String> next) {}
+    record StateIdPage(List<String> ids, Optional<String> next) {}
 
     /** The stored state; empty if there is none. */
-    Optional<Object> state(String persistenceId);
+    Optional<Object> readState(String persistenceId);
 
     /** A page of the states of an entity type; {@code after} is empty for the first one. */
-    StateIds stateIds(String entityType, Optional<String> after);
+    StateIdPage readStateIds(String entityType, Optional<String> after);
 
     /** The newest snapshot. */
-    Optional<SelectedSnapshot> snapshot(String persistenceId);
+    Optional<SelectedSnapshot> readLatestSnapshot(String persistenceId);
 
     /** The highest sequence number that was ever used; 0 if none was. */
-    long highest(String persistenceId);
+    long readHighestSequenceNr(String persistenceId);
 
     /** Passes the events between two sequence numbers, both included, to a consumer in order. */
-    void replay(String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into);
+    void replay(String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer);
 
     @Override
     void close();

@@ -3,10 +3,10 @@ package dev.muster.sharding.storage;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.codec.StateForm;
-import dev.muster.sharding.codec.StateForm.Use;
-import dev.muster.sharding.delivery.LedgerPart;
-import dev.muster.sharding.storage.RecoveryPlan.Found;
+import dev.muster.sharding.codec.SnapshotSchema;
+import dev.muster.sharding.codec.SnapshotSchema.Usability;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,52 +17,52 @@ import org.slf4j.Logger;
 
 /**
  * How an event-sourced entity gets its state when it comes into memory. A snapshot is a cache: where none fits the present form of the state, which
- * {@link StateForm} decides, the state is made anew of all events.
+ * {@link SnapshotSchema} decides, the state is made anew of all events.
  *
  * <p>If events are missing, it begins anew once, as the owner before may have deleted them for a snapshot that was not there yet. That time a snapshot
  * of another form will do if it lacks nothing. Where there is none the entity does not start, and nothing is lost. Events that no snapshot contains are
- * missing because the store was damaged; it starts without them. Where a life of the entity has {@linkplain Lives ended}, no snapshot of it counts.
+ * missing because the store was damaged; it starts without them. Where a life of the entity has {@linkplain EntityGenerations ended}, no snapshot of it counts.
  *
- * <p>Not thread safe: one {@link JournalActor} after the other uses it. Only {@link #begin} and {@link #end} are for any thread.
+ * <p>Not thread safe: one {@link JournalActor} after the other uses it. Only {@link #start} and {@link #end} are for any thread.
  */
 final class EventRecovery {
     private static final Logger LOG = OneLineLogger.of(EventRecovery.class);
     /** So many events are a long history, and so many are replayed at most for nothing when a recovery is broken off. */
-    private static final int MANY = 10_000;
+    private static final int LONG_HISTORY_EVENTS = 10_000;
 
     private final EventStorage storage;
     private final TypeStorage type;
-    private final Storage.Instance host;
+    private final EntityStorage.Instance instance;
     private final ActorRef ownerActor;
-    private final Runnable beginning = this::begin;
-    private volatile boolean isLong;
-    private volatile boolean isHurried;
-    private volatile boolean isOver;
-    private final List<Found> found = new ArrayList<>();
+    private final Runnable startTask = this::start;
+    private volatile boolean isLongReplay;
+    private volatile boolean isStopRequested;
+    private volatile boolean isEnded;
+    private final List<Candidate> candidates = new ArrayList<>();
     private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
-    private boolean isSecond;
+    private boolean isSecondAttempt;
     /** The state without events, once there is another. */
-    private @Nullable Object initial;
+    private @Nullable Object initialState;
 
     private long replayedTo;
     /** With which sequence number the entity's life before this one has ended; 0 if it had none, or that does not matter. */
-    private long formerEnd;
+    private long previousGenerationEnd;
 
     private final SnapshotInterval sinceSnapshot = new SnapshotInterval();
-    private EventCount eventCount;
+    private EventCounter eventCounter;
 
-    EventRecovery(EventStorage storage, TypeStorage type, Storage.Instance host, ActorRef ownerActor) {
+    EventRecovery(EventStorage storage, TypeStorage type, EntityStorage.Instance instance, ActorRef ownerActor) {
         this.storage = storage;
         this.type = type;
-        this.host = host;
+        this.instance = instance;
         this.ownerActor = ownerActor;
-        this.eventCount = new EventCount(type.snapshots().keptEvents(), 0);
+        this.eventCounter = new EventCounter(type.snapshots().keptEvents(), 0);
     }
 
     /** Has a journal actor started for it. */
-    void begin() {
-        if (isOver) { // while it waited for others
-            type.rebuilds().end(beginning);
+    void start() {
+        if (isEnded) { // while it waited for others
+            type.rebuildLimiter().release(startTask);
             return;
         }
         ownerActor.tell(new JournalActor.Open(storage, this), ActorRef.noSender());
@@ -70,48 +70,50 @@ final class EventRecovery {
 
     /** It is over, or not wanted any more. */
     void end() {
-        isOver = true;
-        if (isLong) {
-            type.rebuilds().end(beginning);
+        isEnded = true;
+        if (isLongReplay) {
+            type.rebuildLimiter().release(startTask);
         }
     }
 
     /** The entity is to leave memory. */
-    void hurry() {
-        isHurried = true;
-        if (isLong) {
-            storage.breakOff();
+    void abortIfLongReplay() {
+        isStopRequested = true;
+        if (isLongReplay) {
+            storage.abortRecovery();
         }
     }
 
     /** Takes note of what is in the first place. False if that is good enough, so that nobody has to look into the second. */
-    boolean looksFurther(@Nullable SelectedSnapshot snapshot) {
-        found.clear();
-        take(snapshot);
-        return isSecond || found.stream().noneMatch(each -> each.use() == Use.AS_IT_IS);
+    boolean onFirstSlotLoaded(@Nullable SelectedSnapshot snapshot) {
+        candidates.clear();
+        addCandidate(snapshot);
+        return isSecondAttempt || candidates.stream().noneMatch(candidate -> candidate.usability() == Usability.USABLE);
     }
 
     /** Takes note of what is in a place. */
-    void take(@Nullable SelectedSnapshot snapshot) {
+    void addCandidate(@Nullable SelectedSnapshot snapshot) {
         if (snapshot != null) {
-            found.add(found(snapshot));
+            candidates.add(evaluateSnapshot(snapshot));
         }
     }
 
     /** Chooses one of the snapshots. False if it has to wait: then it begins anew by itself. */
-    boolean isPlanned() {
-        plan = RecoveryPlan.of(found, isSecond);
-        replayedTo = plan.startsAfter();
-        Found start = plan.start();
-        eventCount = EventCount.restore(
-                type.snapshots().keptEvents(), replayedTo, start == null ? LedgerPart.NOTHING : start.ledger());
+    boolean planAndTryStartReplay() {
+        plan = RecoveryPlan.of(candidates, isSecondAttempt);
+        replayedTo = plan.replayAfterNr();
+        Candidate start = plan.startSnapshot();
+        eventCounter = EventCounter.restore(
+                type.snapshots().keptEvents(),
+                replayedTo,
+                start == null ? DeliveryRecord.EMPTY : start.deliveryState());
         sinceSnapshot.reset();
-        isLong |= plan.othersTo() - replayedTo >= MANY;
-        if (isLong && isHurried) {
-            storage.breakOff();
+        isLongReplay |= plan.unusedSnapshotsUpTo() - replayedTo >= LONG_HISTORY_EVENTS;
+        if (isLongReplay && isStopRequested) {
+            storage.abortRecovery();
             return false;
         }
-        return !isLong || type.rebuilds().begin(beginning);
+        return !isLongReplay || type.rebuildLimiter().tryAcquire(startTask);
     }
 
     RecoveryPlan plan() {
@@ -123,103 +125,106 @@ final class EventRecovery {
         return sinceSnapshot;
     }
 
-    EventCount eventCount() {
-        return eventCount;
+    EventCounter eventCounter() {
+        return eventCounter;
     }
 
-    void restore(Object state) {
-        keepInitial();
-        host.behavior().restore(state);
-        Found start = plan.start();
+    void restoreSnapshot(Object state) {
+        captureInitialState();
+        instance.behavior().restoreState(state);
+        Candidate start = plan.startSnapshot();
         if (start != null) {
-            host.remember(EventCount.removeFrom(start.ledger()));
+            instance.restoreDeliveryState(EventCounter.removeCheckpointsFrom(start.deliveryState()));
         }
     }
 
     void replay(Envelope stored, long sequenceNr) {
         ThreadProgress.beginInput(storage.entity());
-        keepInitial();
+        captureInitialState();
         if (stored instanceof StoredEvent event) {
-            host.behavior().recover(type.protocol().event(event.event()));
-        } else if (stored instanceof StoredLedger ledger) {
-            host.remember(ledger.part());
+            instance.behavior().replayEvent(type.protocol().decodeEvent(event.event()));
+        } else if (stored instanceof StoredDeliveryState ledger) {
+            instance.restoreDeliveryState(ledger.part());
         }
         replayedTo = sequenceNr;
         sinceSnapshot.count(stored);
-        eventCount.add(sequenceNr, stored instanceof StoredEvent);
+        eventCounter.add(sequenceNr, stored instanceof StoredEvent);
     }
 
     /** The present state as a snapshot, if there were so many events since the last one. */
     @Nullable
-    StoredState snapshotAfter(int events) {
-        if (!sinceSnapshot.isOver(events, 0)) {
+    StoredState snapshotIfDue(int intervalEvents) {
+        if (!sinceSnapshot.isSnapshotDue(intervalEvents, 0)) {
             return null;
         }
         sinceSnapshot.reset();
-        return storage.snapshotOf(host);
+        return storage.encodeSnapshot(instance);
     }
 
     /** The same amid the events. */
     @Nullable
-    StoredState snapshotOnTheWay() {
-        return snapshotAfter(Math.max(MANY, type.snapshots().every()));
+    StoredState intermediateSnapshotIfDue() {
+        return snapshotIfDue(Math.max(LONG_HISTORY_EVENTS, type.snapshots().every()));
     }
 
     /** Whether it can go on, though perhaps events up to {@code sequenceNr} were not replayed. Otherwise it begins anew, or has failed. */
-    boolean goesOnAfter(long sequenceNr) {
-        if (Lives.hasEnded(replayedTo, sequenceNr)) {
-            formerEnd = sequenceNr;
-            eventCount = new EventCount(type.snapshots().keptEvents(), sequenceNr);
+    boolean tryContinueAfter(long sequenceNr) {
+        if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+            previousGenerationEnd = sequenceNr;
+            eventCounter = new EventCounter(type.snapshots().keptEvents(), sequenceNr);
             replayedTo = sequenceNr;
             sinceSnapshot.reset();
-            restoreInitial();
-            host.keeping().livesAgain(host.behavior().now());
+            resetToInitialState();
+            instance.getOrCreateTracker().startNewGeneration(instance.behavior().now());
         }
-        return sequenceNr <= replayedTo || !lacksEvents();
+        return sequenceNr <= replayedTo || !retryOrFailOnGap();
     }
 
     /** Events are missing. False if that does not matter. Otherwise it begins anew, or has failed. */
-    boolean lacksEvents() {
-        if (!isSecond) {
-            isSecond = true;
-            restoreInitial();
-            begin();
+    boolean retryOrFailOnGap() {
+        if (!isSecondAttempt) {
+            isSecondAttempt = true;
+            resetToInitialState();
+            start();
             return true;
         }
-        if (plan.othersTo() <= replayedTo) {
+        if (plan.unusedSnapshotsUpTo() <= replayedTo) {
             return false;
         }
         storage.report(
-                Storage.Result.FAILED,
+                EntityStorage.Result.FAILED,
                 new UnserializableMessage("events from number " + (replayedTo + 1)
-                        + " on are deleted, and the snapshot that has them is of another form of the state, or by another"
-                        + " applyVersion; give the state the next @Wire(version = ...), and say by upcastState(...) what"
-                        + " the former one means"));
+                        + " on are deleted, and the snapshot that contains them has another state schema or "
+                        + "another applyVersion; give the state the next @Wire(version = ...), and convert the "
+                        + "previous version with upcastState(...)"));
         return true;
     }
 
     /** Up to which sequence number there are snapshots of a former life, which nobody needs; 0 for none. */
-    long formerSnapshotsTo() {
-        return plan.start() == null && plan.othersTo() == 0 ? 0 : formerEnd;
+    long obsoleteSnapshotsUpTo() {
+        return plan.startSnapshot() == null && plan.unusedSnapshotsUpTo() == 0 ? 0 : previousGenerationEnd;
     }
 
-    private void restoreInitial() {
-        host.forgetLedger();
-        if (initial != null) {
-            host.behavior().restore(initial);
+    private void resetToInitialState() {
+        instance.clearDeliveryState();
+        if (initialState != null) {
+            instance.behavior().restoreState(initialState);
         }
     }
 
-    private void keepInitial() {
-        if (initial == null) {
-            initial = host.behavior().state();
+    private void captureInitialState() {
+        if (initialState == null) {
+            initialState = instance.behavior().state();
         }
     }
 
-    private Found found(SelectedSnapshot snapshot) {
-        return type.found(
-                storage.placeOf(snapshot.metadata().persistenceId()),
+    private Candidate evaluateSnapshot(SelectedSnapshot snapshot) {
+        return type.evaluateSnapshot(
+                storage.slotOf(snapshot.metadata().persistenceId()),
                 snapshot,
-                unreadable -> LOG.warn("[{}] does without a snapshot: [{}]", storage.label(), unreadable.getMessage()));
+                unreadable -> LOG.warn(
+                        "[{}] ignores an unreadable snapshot during recovery: [{}]",
+                        storage.label(),
+                        unreadable.getMessage()));
     }
 }

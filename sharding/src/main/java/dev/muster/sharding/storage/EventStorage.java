@@ -1,10 +1,10 @@
 package dev.muster.sharding.storage;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.behavior.LedgerKeeper;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.behavior.DeliveryTracker;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.delivery.DeliveryRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -17,23 +17,23 @@ import org.slf4j.Logger;
  * Keeps an entity's events, and now and then a snapshot, through a {@link JournalActor}: Pekko's journal talks to actors only. That actor replays
  * into the behavior before the entity comes into memory; from then on only the activation uses the behavior.
  */
-final class EventStorage implements Storage {
+final class EventStorage implements EntityStorage {
     private static final Logger LOG = OneLineLogger.of(EventStorage.class);
 
     private final Client entity;
     private final TypeStorage type;
     private final ActorRef ownerActor;
-    private volatile @Nullable ActorRef journal;
+    private volatile @Nullable ActorRef journalActor;
     private volatile boolean isClosed;
     private volatile @Nullable EventRecovery recovery;
     /** Set by the journal actor after replay, and counted by the activation from then on. */
     private SnapshotInterval sinceSnapshot = new SnapshotInterval();
     /** Where snapshots of the present form are. */
-    private SnapshotPlace place = SnapshotPlace.FIRST;
+    private SnapshotSlot slot = SnapshotSlot.FIRST;
     /** Whether the other place has some. */
     private boolean hasForeignSnapshots;
     /** Up to which sequence number this instance has had events deleted. */
-    private long forgottenTo;
+    private long deletedUpTo;
 
     EventStorage(Client entity, TypeStorage type, ActorRef ownerActor) {
         this.entity = entity;
@@ -46,66 +46,66 @@ final class EventStorage implements Storage {
     }
 
     @Override
-    public String name() {
+    public String displayName() {
         return "the journal";
     }
 
     @Override
-    public void read(Instance host) {
-        EventRecovery first = new EventRecovery(this, type, host, ownerActor);
-        recovery = first;
-        first.begin();
+    public void recover(Instance instance) {
+        EventRecovery newRecovery = new EventRecovery(this, type, instance, ownerActor);
+        recovery = newRecovery;
+        newRecovery.start();
     }
 
     @Override
-    public Write persist(List<Object> events, Supplier<LedgerPart> ledger) {
+    public EncodedWrite persist(List<Object> events, Supplier<DeliveryRecord> deliveryChanges) {
         List<Envelope> stored = new ArrayList<>(events.size() + 1);
         int bytes = 0;
         for (Object event : events) {
-            Encoded encoded = type.rollout().event(type.protocol(), event);
+            EncodedValue encoded = type.rollout().encodeEvent(type.protocol(), event);
             bytes += encoded.cbor().size();
             stored.add(new StoredEvent(type.protocol().name(), encoded));
         }
-        LedgerPart news = ledger.get();
-        if (!news.isEmpty()) {
-            stored.add(new StoredLedger(news));
+        DeliveryRecord changes = deliveryChanges.get();
+        if (!changes.isEmpty()) {
+            stored.add(new StoredDeliveryState(changes));
         }
-        return new Write(bytes, () -> {
+        return new EncodedWrite(bytes, () -> {
             stored.forEach(sinceSnapshot::count);
-            say(new JournalActor.Write(stored));
+            tellJournalActor(new JournalActor.Write(stored));
         });
     }
 
     @Override
-    public void settled(Instance host) {
-        LedgerKeeper keeper = host.keeper();
-        if (!sinceSnapshot.isOver(snapshotEvery(), keeper == null ? 0 : keeper.size())) {
+    public void afterCommit(Instance instance) {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (!sinceSnapshot.isSnapshotDue(snapshotEvery(), tracker == null ? 0 : tracker.size())) {
             return;
         }
         sinceSnapshot.reset();
-        StoredState snapshot = snapshotOf(host);
+        StoredState snapshot = encodeSnapshot(instance);
         if (snapshot != null) {
-            say(snapshot);
+            tellJournalActor(snapshot);
         }
     }
 
     @Override
-    public void hurry() {
-        EventRecovery present = recovery;
-        if (present != null) {
-            present.hurry();
+    public void abortLongRecovery() {
+        EventRecovery current = recovery;
+        if (current != null) {
+            current.abortIfLongReplay();
         }
     }
 
     @Override
     public void erase() {
-        say(JournalActor.Erase.INSTANCE);
+        tellJournalActor(JournalActor.Erase.INSTANCE);
     }
 
     @Override
     public void close() {
         isClosed = true;
-        say(JournalActor.Close.INSTANCE);
+        tellJournalActor(JournalActor.Close.INSTANCE);
         endRecovery();
     }
 
@@ -120,57 +120,61 @@ final class EventStorage implements Storage {
     }
 
     /** Under which name the snapshot store has those of the present form. */
-    String snapshotsId() {
-        return snapshotsIn(place);
+    String ownSnapshotId() {
+        return snapshotIdFor(slot);
     }
 
     /** The same for those of another. */
-    String foreignSnapshotsId() {
-        return snapshotsIn(place.other());
+    String foreignSnapshotId() {
+        return snapshotIdFor(slot.other());
     }
 
     /** Under which names the snapshot store has snapshots of the entity: all of them go when it is erased. */
     List<String> snapshotIds() {
-        return List.of(snapshotsId(), foreignSnapshotsId());
+        return List.of(ownSnapshotId(), foreignSnapshotId());
     }
 
     /** Under which name the snapshot store has those of a place. */
-    String snapshotsIn(SnapshotPlace of) {
-        return of.idOf(type.protocol().name(), entity.entityId());
+    String snapshotIdFor(SnapshotSlot snapshotSlot) {
+        return snapshotSlot.snapshotIdOf(type.protocol().name(), entity.entityId());
     }
 
     /** Whether snapshots of the present form are in the second place only, though no other release needs the first. */
-    boolean isElsewhere() {
-        return place != SnapshotPlace.FIRST && !type.rollout().isUnderWay();
+    boolean shouldReturnToFirstSlot() {
+        return slot != SnapshotSlot.FIRST && !type.rollout().isInProgress();
     }
 
     /** Once no other release serves, new snapshots go where every release looks. */
-    void choosePlace() {
-        if (isElsewhere()) {
-            place = SnapshotPlace.FIRST;
+    void returnToFirstSlotIfPossible() {
+        if (shouldReturnToFirstSlot()) {
+            slot = SnapshotSlot.FIRST;
             hasForeignSnapshots = true;
         }
     }
 
     /** The place whose snapshots have that name. */
-    SnapshotPlace placeOf(String snapshotsId) {
-        return snapshotsId.equals(persistenceId()) ? SnapshotPlace.FIRST : SnapshotPlace.SECOND;
+    SnapshotSlot slotOf(String snapshotId) {
+        return snapshotId.equals(persistenceId()) ? SnapshotSlot.FIRST : SnapshotSlot.SECOND;
     }
 
     /** What snapshots of the present form carry. */
-    String mark() {
-        return type.protocol().stateForm().mark();
+    String schemaMarker() {
+        return type.protocol().snapshotSchema().fingerprint();
     }
 
     /** The state as a snapshot; null if it cannot be stored. */
     @Nullable
-    StoredState snapshotOf(Instance host) {
-        LedgerKeeper keeper = host.keeper();
+    StoredState encodeSnapshot(Instance instance) {
+        DeliveryTracker tracker = instance.trackerIfPresent();
         try {
             return new StoredState(
-                    type.protocol().state(host.behavior().state()), keeper == null ? LedgerPart.NOTHING : keeper.all());
+                    type.protocol().encodeState(instance.behavior().state()),
+                    tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot());
         } catch (Throwable unserializable) { // The accessors of a record are user code.
-            LOG.warn("[{}] goes on without a snapshot: [{}]", entity.label(), unserializable.getMessage());
+            LOG.warn(
+                    "[{}] failed to encode a snapshot and continues without it: [{}]",
+                    entity.label(),
+                    unserializable.getMessage());
             return null;
         }
     }
@@ -181,22 +185,22 @@ final class EventStorage implements Storage {
     }
 
     /** The journal actor has chosen a snapshot. */
-    void planned(RecoveryPlan plan) {
-        place = plan.place();
-        hasForeignSnapshots = plan.hasForeign();
+    void onRecoveryPlanned(RecoveryPlan plan) {
+        slot = plan.slot();
+        hasForeignSnapshots = plan.hasForeignSnapshots();
     }
 
     /** The behavior has what is stored. */
-    void recovered(SnapshotInterval replayed) {
+    void onRecovered(SnapshotInterval replayed) {
         sinceSnapshot = replayed;
-        report(Result.DONE, null);
+        report(Result.SUCCEEDED, null);
     }
 
     /** Whether to delete snapshots of other forms, now that there is one of the present form. While two releases serve, the other one needs them. */
-    boolean forgetsForeignSnapshots() {
-        boolean forgets = hasForeignSnapshots && !type.rollout().isUnderWay();
-        hasForeignSnapshots &= !forgets;
-        return forgets;
+    boolean claimForeignSnapshotDeletion() {
+        boolean shouldDelete = hasForeignSnapshots && !type.rollout().isInProgress();
+        hasForeignSnapshots &= !shouldDelete;
+        return shouldDelete;
     }
 
     /**
@@ -204,19 +208,19 @@ final class EventStorage implements Storage {
      * kept, the longer a journal may take to find the first of them, so they are deleted in steps of a tenth of the number kept. While two releases
      * serve all stay, as the other one may have to make its state of them.
      */
-    long forget(long deletableTo) {
-        long kept = type.snapshots().keptEvents();
-        long to = Lives.within(deletableTo);
-        if (to <= 0 || to - forgottenTo < kept / 10 || type.rollout().isUnderWay()) {
+    long claimEventDeletion(long deletableTo) {
+        long keptEvents = type.snapshots().keptEvents();
+        long to = EntityGenerations.adjustDeletionLimit(deletableTo);
+        if (to <= 0 || to - deletedUpTo < keptEvents / 10 || type.rollout().isInProgress()) {
             return 0;
         }
-        forgottenTo = to;
+        deletedUpTo = to;
         return to;
     }
 
     /** The actor has started; whether it is still wanted. */
-    boolean opened(ActorRef actor) {
-        journal = actor;
+    boolean attachJournalActor(ActorRef actor) {
+        journalActor = actor;
         return !isClosed;
     }
 
@@ -227,11 +231,11 @@ final class EventStorage implements Storage {
     }
 
     /** Ends a recovery that would hold the shard up. Where the entity lives next, it goes on from the last snapshot. */
-    void breakOff() {
+    void abortRecovery() {
         report(
                 Result.FAILED,
-                new IllegalStateException("it moves to another node before its state was made of its events"));
-        ActorRef actor = journal;
+                new IllegalStateException("recovery was aborted because the entity is moving to another node"));
+        ActorRef actor = journalActor;
         if (actor != null) {
             actor.tell(PoisonPill.getInstance(), ActorRef.noSender());
         }
@@ -245,8 +249,8 @@ final class EventStorage implements Storage {
         }
     }
 
-    private void say(Object message) {
-        ActorRef actor = journal;
+    private void tellJournalActor(Object message) {
+        ActorRef actor = journalActor;
         if (actor != null) {
             actor.tell(message, ActorRef.noSender());
         }

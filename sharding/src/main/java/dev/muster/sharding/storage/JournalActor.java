@@ -2,8 +2,8 @@ package dev.muster.sharding.storage;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.storage.RecoveryPlan.Found;
-import dev.muster.sharding.storage.Storage.Result;
+import dev.muster.sharding.storage.EntityStorage.Result;
+import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.threads.EntityThreads;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -47,24 +47,24 @@ public final class JournalActor extends AbstractPersistentActor {
     private @Nullable EventRecovery recovery;
 
     /** What Pekko wants to know of the snapshots. */
-    private SnapshotSelectionCriteria wanted = SnapshotSelectionCriteria.latest();
+    private SnapshotSelectionCriteria snapshotCriteria = SnapshotSelectionCriteria.latest();
 
     /** Whether the second place is being looked into. */
-    private boolean isFurther;
+    private boolean isLoadingSecondSlot;
 
     /** The sequence number of the last snapshot that this actor has asked to save. */
-    private long savedTo;
+    private long lastSnapshotNr;
 
     /** Up to which sequence number that snapshot allows events to be deleted. */
     private long deletableTo;
 
-    private EventCount eventCount;
-    private int unwritten;
-    private boolean isAnswered;
+    private EventCounter eventCounter;
+    private int pendingEntries;
+    private boolean isResultReported;
     /** With which sequence number the entity's life ends, if it is being erased. */
-    private long endNr;
+    private long erasureEndNr;
     /** Of how many names the snapshots are still to be deleted before it is. */
-    private int unerased;
+    private int pendingSnapshotDeletions;
 
     /** To the owner actor: start one. */
     public record Open(EventStorage storage, EventRecovery recovery) implements NoSerializationVerificationNeeded {}
@@ -85,7 +85,7 @@ public final class JournalActor extends AbstractPersistentActor {
     private JournalActor(Open open) {
         this.storage = open.storage();
         this.recovery = open.recovery();
-        this.eventCount = open.recovery().eventCount();
+        this.eventCounter = open.recovery().eventCounter();
     }
 
     /** The actor runs on the entity threads, because replaying calls the user's {@code apply} and upcasts. */
@@ -101,20 +101,20 @@ public final class JournalActor extends AbstractPersistentActor {
     /** Where {@link #deleteSnapshots} deletes. */
     @Override
     public String snapshotterId() {
-        return storage.snapshotsId();
+        return storage.ownSnapshotId();
     }
 
     /** Pekko would load one snapshot. {@link #aroundReceive} looks into the second place, too, if there is none of the present form in the first. */
     @Override
     public void loadSnapshot(String id, SnapshotSelectionCriteria criteria, long toSequenceNr) {
-        wanted = criteria;
-        super.loadSnapshot(storage.snapshotsIn(SnapshotPlace.FIRST), criteria, toSequenceNr);
+        snapshotCriteria = criteria;
+        super.loadSnapshot(storage.snapshotIdFor(SnapshotSlot.FIRST), criteria, toSequenceNr);
     }
 
     @Override
     public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
         if (message instanceof LoadSnapshotResult result) {
-            Object start = begin(result);
+            Object start = onSnapshotLoaded(result);
             if (start != null) {
                 super.aroundReceive(receive, start);
             }
@@ -124,31 +124,31 @@ public final class JournalActor extends AbstractPersistentActor {
     }
 
     /** What Pekko is to hear of the snapshots; null if there is more to look at, or this recovery ends here. */
-    private @Nullable Object begin(LoadSnapshotResult result) {
-        EventRecovery begun = underWay();
+    private @Nullable Object onSnapshotLoaded(LoadSnapshotResult result) {
+        EventRecovery current = requireRecovery();
         SelectedSnapshot snapshot = result.snapshot().getOrElse(() -> null);
         try {
-            if (isFurther) {
-                begun.take(snapshot);
-            } else if (begun.looksFurther(snapshot)) {
-                isFurther = true;
-                super.loadSnapshot(storage.snapshotsIn(SnapshotPlace.SECOND), wanted, result.toSequenceNr());
+            if (isLoadingSecondSlot) {
+                current.addCandidate(snapshot);
+            } else if (current.onFirstSlotLoaded(snapshot)) {
+                isLoadingSecondSlot = true;
+                super.loadSnapshot(storage.snapshotIdFor(SnapshotSlot.SECOND), snapshotCriteria, result.toSequenceNr());
                 return null;
             }
-            if (!begun.isPlanned()) {
-                leave();
+            if (!current.planAndTryStartReplay()) {
+                stopWithoutReport();
                 return null;
             }
         } catch (Throwable thrown) { // by the user's upcastState
             return new LoadSnapshotFailed(thrown);
         }
-        storage.planned(begun.plan());
-        return new LoadSnapshotResult(start(begun.plan()), result.toSequenceNr());
+        storage.onRecoveryPlanned(current.plan());
+        return new LoadSnapshotResult(toSelectedSnapshot(current.plan()), result.toSequenceNr());
     }
 
     @Override
     public void preStart() {
-        if (!storage.opened(getSelf())) {
+        if (!storage.attachJournalActor(getSelf())) {
             getContext().stop(getSelf());
         }
     }
@@ -156,8 +156,10 @@ public final class JournalActor extends AbstractPersistentActor {
     /** Who waits for an answer gets one in any case. */
     @Override
     public void postStop() {
-        if (!isAnswered) {
-            answer(Result.FAILED, new IllegalStateException("its way to the journal ended"));
+        if (!isResultReported) {
+            reportOnce(
+                    Result.FAILED,
+                    new IllegalStateException("the journal actor stopped before the operation completed"));
         }
         if (recovery != null) {
             recovery.end();
@@ -167,10 +169,10 @@ public final class JournalActor extends AbstractPersistentActor {
     @Override
     public Receive createReceiveRecover() {
         return receiveBuilder()
-                .match(SnapshotOffer.class, offer -> underWay().restore(offer.snapshot()))
+                .match(SnapshotOffer.class, offer -> requireRecovery().restoreSnapshot(offer.snapshot()))
                 .match(StoredEvent.class, this::replay)
-                .match(StoredLedger.class, this::replay)
-                .match(RecoveryCompleted.class, completed -> complete())
+                .match(StoredDeliveryState.class, this::replay)
+                .match(RecoveryCompleted.class, completed -> onRecoveryCompleted())
                 .build();
     }
 
@@ -178,41 +180,44 @@ public final class JournalActor extends AbstractPersistentActor {
     public Receive createReceive() {
         return receiveBuilder()
                 .match(Write.class, this::write)
-                .match(StoredState.class, this::save)
+                .match(StoredState.class, this::saveSnapshotIfPresent)
                 .match(Erase.class, erase -> erase())
                 .match(Close.class, close -> getContext().stop(getSelf()))
-                .match(SaveSnapshotSuccess.class, this::dropWhatIsOlder)
+                .match(SaveSnapshotSuccess.class, this::deleteDataBeforeSnapshot)
                 .match(
                         SaveSnapshotFailure.class,
                         failed -> LOG.warn(
-                                "[{}] could not save a snapshot and goes on without: [{}]",
+                                "[{}] failed to save a snapshot and continues without it: [{}]",
                                 storage.label(),
                                 failed.cause().toString()))
                 .match(
                         DeleteMessagesSuccess.class,
-                        deleted -> deleted.toSequenceNr() == endNr,
+                        deleted -> deleted.toSequenceNr() == erasureEndNr,
                         deleted -> eraseSnapshots())
                 .match(
                         DeleteMessagesFailure.class,
-                        failed -> failed.toSequenceNr() == endNr,
-                        failed -> answer(Result.FAILED, failed.cause()))
-                .match(DeleteSnapshotsSuccess.class, deleted -> isErasing(deleted.criteria()), deleted -> erased())
+                        failed -> failed.toSequenceNr() == erasureEndNr,
+                        failed -> reportOnce(Result.FAILED, failed.cause()))
+                .match(
+                        DeleteSnapshotsSuccess.class,
+                        deleted -> isErasureCriteria(deleted.criteria()),
+                        deleted -> onSnapshotsErased())
                 .match(
                         DeleteSnapshotsFailure.class,
-                        failed -> isErasing(failed.criteria()),
-                        failed -> answer(Result.FAILED, failed.cause()))
+                        failed -> isErasureCriteria(failed.criteria()),
+                        failed -> reportOnce(Result.FAILED, failed.cause()))
                 .match(DeleteSnapshotsSuccess.class, deleted -> {})
                 .match(DeleteMessagesSuccess.class, deleted -> {})
                 .match(
                         DeleteMessagesFailure.class,
                         failed -> LOG.warn(
-                                "[{}] keeps old events until the next snapshot: [{}]",
+                                "[{}] failed to delete old events; retrying after a later snapshot: [{}]",
                                 storage.label(),
                                 failed.cause().toString()))
                 .match(
                         DeleteSnapshotsFailure.class,
                         failed -> LOG.debug(
-                                "[{}] keeps old snapshots: [{}]",
+                                "[{}] failed to delete old snapshots: [{}]",
                                 storage.label(),
                                 failed.cause().toString()))
                 .build();
@@ -223,75 +228,75 @@ public final class JournalActor extends AbstractPersistentActor {
     public void onRecoveryFailure(Throwable cause, Option<Object> event) {
         if (event.isEmpty()
                 && cause instanceof NoSuchElementException
-                && underWay().lacksEvents()) {
-            leave();
+                && requireRecovery().retryOrFailOnGap()) {
+            stopWithoutReport();
         } else {
-            answer(Result.FAILED, cause);
+            reportOnce(Result.FAILED, cause);
         }
     }
 
     @Override
     public void onPersistFailure(Throwable cause, Object event, long sequenceNr) {
-        answer(Result.FAILED, cause);
+        reportOnce(Result.FAILED, cause);
     }
 
     @Override
     public void onPersistRejected(Throwable cause, Object event, long sequenceNr) {
-        answer(Result.REFUSED, cause);
+        reportOnce(Result.REJECTED, cause);
     }
 
     private void replay(Envelope event) {
-        EventRecovery present = underWay();
-        if (present.goesOnAfter(lastSequenceNr() - 1)) {
+        EventRecovery current = requireRecovery();
+        if (current.tryContinueAfter(lastSequenceNr() - 1)) {
             try {
-                present.replay(event, lastSequenceNr());
+                current.replay(event, lastSequenceNr());
             } catch (Error thrown) { // Pekko would end the process for a LinkageError or a StackOverflowError in apply.
                 throw new IllegalStateException("replaying event " + lastSequenceNr() + " failed: " + thrown, thrown);
             }
-            eventCount = present.eventCount();
-            save(present.snapshotOnTheWay());
+            eventCounter = current.eventCounter();
+            saveSnapshotIfPresent(current.intermediateSnapshotIfDue());
         } else {
-            leave();
+            stopWithoutReport();
         }
     }
 
-    private void complete() {
-        EventRecovery completed = underWay();
-        if (!completed.goesOnAfter(lastSequenceNr())) {
-            leave();
+    private void onRecoveryCompleted() {
+        EventRecovery completed = requireRecovery();
+        if (!completed.tryContinueAfter(lastSequenceNr())) {
+            stopWithoutReport();
             return;
         }
         recovery = null;
-        eventCount = completed.eventCount();
-        deleteAllSnapshots(completed.formerSnapshotsTo());
-        boolean isFromOwn = completed.plan().isFromOwn() && !storage.isElsewhere();
-        StoredState due = completed.snapshotAfter(storage.isElsewhere() ? 0 : storage.snapshotEvery());
-        isAnswered = true;
-        storage.recovered(completed.sinceSnapshot());
-        save(due);
-        if (isFromOwn) {
-            dropForeignSnapshots();
+        eventCounter = completed.eventCounter();
+        deleteAllSnapshots(completed.obsoleteSnapshotsUpTo());
+        boolean isFromCurrentSchema = completed.plan().startsFromCurrentSchema() && !storage.shouldReturnToFirstSlot();
+        StoredState due = completed.snapshotIfDue(storage.shouldReturnToFirstSlot() ? 0 : storage.snapshotEvery());
+        isResultReported = true;
+        storage.onRecovered(completed.sinceSnapshot());
+        saveSnapshotIfPresent(due);
+        if (isFromCurrentSchema) {
+            deleteForeignSnapshots();
         }
     }
 
     /** Another actor goes on, or the entity knows already why it cannot start. */
-    private void leave() {
-        isAnswered = true;
+    private void stopWithoutReport() {
+        isResultReported = true;
         recovery = null;
         getContext().stop(getSelf());
     }
 
     private void write(Write write) {
-        isAnswered = false;
-        unwritten = write.events().size();
-        persistAll(write.events(), this::written);
+        isResultReported = false;
+        pendingEntries = write.events().size();
+        persistAll(write.events(), this::onEntryPersisted);
     }
 
-    private void written(Envelope event) {
-        eventCount.add(lastSequenceNr(), event instanceof StoredEvent);
-        unwritten--;
-        if (unwritten == 0) {
-            answer(Result.DONE, null);
+    private void onEntryPersisted(Envelope event) {
+        eventCounter.add(lastSequenceNr(), event instanceof StoredEvent);
+        pendingEntries--;
+        if (pendingEntries == 0) {
+            reportOnce(Result.SUCCEEDED, null);
         }
     }
 
@@ -300,97 +305,102 @@ public final class JournalActor extends AbstractPersistentActor {
      * left by mischance are of an earlier life. The method of Pekko's actor does not let the journal count on, so this asks as that does.
      */
     private void erase() {
-        isAnswered = false;
-        endNr = Lives.end(lastSequenceNr());
-        journal().tell(new DeleteMessagesTo(persistenceId(), endNr, getSelf()), getSelf());
+        isResultReported = false;
+        erasureEndNr = EntityGenerations.generationEnd(lastSequenceNr());
+        journal().tell(new DeleteMessagesTo(persistenceId(), erasureEndNr, getSelf()), getSelf());
     }
 
     private void eraseSnapshots() {
-        unerased = storage.snapshotIds().size();
-        deleteAllSnapshots(endNr);
+        pendingSnapshotDeletions = storage.snapshotIds().size();
+        deleteAllSnapshots(erasureEndNr);
     }
 
     /** Deletes those of every form; 0 for none. */
     private void deleteAllSnapshots(long toSequenceNr) {
         if (toSequenceNr > 0) {
             storage.snapshotIds()
-                    .forEach(id -> snapshotStore().tell(new DeleteSnapshots(id, upTo(toSequenceNr)), getSelf()));
+                    .forEach(id ->
+                            snapshotStore().tell(new DeleteSnapshots(id, snapshotsUpTo(toSequenceNr)), getSelf()));
         }
     }
 
-    private void erased() {
-        unerased--;
-        if (unerased == 0) {
-            answer(Result.DONE, null);
+    private void onSnapshotsErased() {
+        pendingSnapshotDeletions--;
+        if (pendingSnapshotDeletions == 0) {
+            reportOnce(Result.SUCCEEDED, null);
         }
     }
 
-    private boolean isErasing(SnapshotSelectionCriteria criteria) {
-        return endNr > 0 && criteria.equals(upTo(endNr));
+    private boolean isErasureCriteria(SnapshotSelectionCriteria criteria) {
+        return erasureEndNr > 0 && criteria.equals(snapshotsUpTo(erasureEndNr));
     }
 
     /** Only the first outcome counts: of a refused write each event is reported. */
-    private void answer(Result result, @Nullable Throwable cause) {
-        if (!isAnswered) {
-            isAnswered = true;
+    private void reportOnce(Result result, @Nullable Throwable cause) {
+        if (!isResultReported) {
+            isResultReported = true;
             storage.report(result, cause);
         }
     }
 
-    private void save(@Nullable StoredState state) {
+    private void saveSnapshotIfPresent(@Nullable StoredState state) {
         if (state == null) {
             return;
         }
-        if (recoveryRunning() && savedTo > 0) { // whether the last one was saved is known only later
-            deleteSnapshots(upTo(savedTo - 1));
+        if (recoveryRunning() && lastSnapshotNr > 0) { // whether the last one was saved is known only later
+            deleteSnapshots(snapshotsUpTo(lastSnapshotNr - 1));
         }
-        savedTo = lastSequenceNr();
-        deletableTo = eventCount.deletableTo();
+        lastSnapshotNr = lastSequenceNr();
+        deletableTo = eventCounter.deletableUpTo();
         if (!recoveryRunning()) {
-            storage.choosePlace();
+            storage.returnToFirstSlotIfPossible();
         }
-        SnapshotMetadata metadata = new SnapshotMetadata(snapshotterId(), savedTo, 0).withMetadata(storage.mark());
+        SnapshotMetadata metadata =
+                new SnapshotMetadata(snapshotterId(), lastSnapshotNr, 0).withMetadata(storage.schemaMarker());
         snapshotStore()
                 .tell(
-                        new SaveSnapshot(metadata, new StoredState(state.state(), eventCount.addTo(state.ledger()))),
+                        new SaveSnapshot(
+                                metadata,
+                                new StoredState(state.state(), eventCounter.addCheckpointsTo(state.deliveryState()))),
                         getSelf());
     }
 
-    private void dropWhatIsOlder(SaveSnapshotSuccess saved) {
+    private void deleteDataBeforeSnapshot(SaveSnapshotSuccess saved) {
         long sequenceNr = saved.metadata().sequenceNr();
-        if (sequenceNr < savedTo) {
+        if (sequenceNr < lastSnapshotNr) {
             return;
         }
-        deleteSnapshots(upTo(sequenceNr - 1));
-        dropForeignSnapshots();
-        boolean isForAll = saved.metadata().persistenceId().equals(persistenceId());
-        long forgotten = isForAll ? storage.forget(deletableTo) : 0;
-        if (forgotten > 0) {
-            deleteMessages(forgotten);
+        deleteSnapshots(snapshotsUpTo(sequenceNr - 1));
+        deleteForeignSnapshots();
+        boolean isInFirstSlot = saved.metadata().persistenceId().equals(persistenceId());
+        long deleteUpTo = isInFirstSlot ? storage.claimEventDeletion(deletableTo) : 0;
+        if (deleteUpTo > 0) {
+            deleteMessages(deleteUpTo);
         }
     }
 
-    private void dropForeignSnapshots() {
-        if (storage.forgetsForeignSnapshots()) {
-            snapshotStore().tell(new DeleteSnapshots(storage.foreignSnapshotsId(), upTo(Long.MAX_VALUE)), getSelf());
+    private void deleteForeignSnapshots() {
+        if (storage.claimForeignSnapshotDeletion()) {
+            snapshotStore()
+                    .tell(new DeleteSnapshots(storage.foreignSnapshotId(), snapshotsUpTo(Long.MAX_VALUE)), getSelf());
         }
     }
 
-    private static Option<SelectedSnapshot> start(RecoveryPlan plan) {
-        Found start = plan.start();
+    private static Option<SelectedSnapshot> toSelectedSnapshot(RecoveryPlan plan) {
+        Candidate start = plan.startSnapshot();
         return start == null || start.state() == null
                 ? Option.empty()
                 : Option.apply(SelectedSnapshot.create(SnapshotMetadata.apply("", start.sequenceNr()), start.state()));
     }
 
-    private EventRecovery underWay() {
+    private EventRecovery requireRecovery() {
         if (recovery == null) {
             throw new AssertionError(storage.label() + " is not recovering");
         }
         return recovery;
     }
 
-    private static SnapshotSelectionCriteria upTo(long sequenceNr) {
+    private static SnapshotSelectionCriteria snapshotsUpTo(long sequenceNr) {
         return SnapshotSelectionCriteria.create(sequenceNr, Long.MAX_VALUE);
     }
 }

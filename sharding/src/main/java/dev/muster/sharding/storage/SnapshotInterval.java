@@ -7,31 +7,31 @@ import dev.muster.sharding.codec.Envelope;
  * entries have their own limit, so that an entity that writes only those still recovers quickly. Not thread safe.
  */
 final class SnapshotInterval {
-    private static final int MIN_LEDGER_ENTRIES = 100;
+    private static final int MIN_DELIVERY_ENTRIES = 100;
 
     private int events;
-    private int ledgerEntries;
+    private int deliveryEntries;
 
     void count(Envelope entry) {
         if (entry instanceof StoredEvent) {
             events++;
         } else {
-            ledgerEntries++;
+            deliveryEntries++;
         }
     }
 
     /**
      * Returns whether a snapshot is due.
      *
-     * @param ledgerSize a snapshot waits for at least this many entries, so that it costs no more than the writes did
+     * @param deliveryStateSize a snapshot waits for at least this many entries, so that it costs no more than the writes did
      */
-    boolean isOver(int everyEvents, int ledgerSize) {
-        return (events >= everyEvents || ledgerEntries >= Math.max(everyEvents, MIN_LEDGER_ENTRIES))
-                && events + ledgerEntries >= ledgerSize;
+    boolean isSnapshotDue(int everyEvents, int deliveryStateSize) {
+        return (events >= everyEvents || deliveryEntries >= Math.max(everyEvents, MIN_DELIVERY_ENTRIES))
+                && events + deliveryEntries >= deliveryStateSize;
     }
 
     void reset() {
         events = 0;
-        ledgerEntries = 0;
+        deliveryEntries = 0;
     }
 }

@@ -1,9 +1,9 @@
 package dev.muster.sharding.storage;
 
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.KeptComponents;
-import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.PreservedComponents;
+import dev.muster.sharding.delivery.DeliveryRecord;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Keeps an entity's state as a whole, in Pekko's durable state store. Each write has the number of the one before plus one, so the store
  * refuses it when there was another in between.
  */
-final class StateStorage implements Storage {
-    private static final Duration LONGEST_READ = Duration.ofSeconds(30);
-    private static final Duration LONGEST_WRITE = Duration.ofSeconds(10);
+final class StateStorage implements EntityStorage {
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
     private final Client entity;
     private final TypeStorage type;
@@ -28,7 +28,7 @@ final class StateStorage implements Storage {
     private final String persistenceId;
     private long revision;
     /** Of the state that was read; what this node has stored since has them, too. */
-    private KeptComponents kept = KeptComponents.NONE;
+    private PreservedComponents keptComponents = PreservedComponents.NONE;
 
     StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store) {
         this.entity = entity;
@@ -38,22 +38,24 @@ final class StateStorage implements Storage {
     }
 
     @Override
-    public String name() {
+    public String displayName() {
         return "the state store";
     }
 
     @Override
-    public void read(Instance host) {
-        report(answered(store.getObject(persistenceId), LONGEST_READ).thenAccept(stored -> restore(host, stored)));
+    public void recover(Instance instance) {
+        reportWhenComplete(withTimeout(store.getObject(persistenceId), READ_TIMEOUT)
+                .thenAccept(stored -> restore(instance, stored)));
     }
 
     @Override
-    public Write save(Object state, Supplier<LedgerPart> ledger) {
-        Encoded encoded = type.rollout().state(type.protocol(), state);
-        StoredState stored = new StoredState(type.rollout().isUnderWay() ? kept.in(encoded) : encoded, ledger.get());
-        return new Write(stored.state().cbor().size(), () -> {
+    public EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
+        EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
+        StoredState stored = new StoredState(
+                type.rollout().isInProgress() ? keptComponents.mergeInto(encoded) : encoded, deliveryState.get());
+        return new EncodedWrite(stored.state().cbor().size(), () -> {
             revision++;
-            report(answered(store.upsertObject(persistenceId, revision, stored, ""), LONGEST_WRITE));
+            reportWhenComplete(withTimeout(store.upsertObject(persistenceId, revision, stored, ""), WRITE_TIMEOUT));
         });
     }
 
@@ -61,39 +63,43 @@ final class StateStorage implements Storage {
     @Override
     public void erase() {
         revision++;
-        report(answered(store.deleteObject(persistenceId, revision), LONGEST_WRITE));
+        reportWhenComplete(withTimeout(store.deleteObject(persistenceId, revision), WRITE_TIMEOUT));
     }
 
-    private void restore(Instance host, GetObjectResult<Object> stored) {
+    private void restore(Instance instance, GetObjectResult<Object> stored) {
         revision = stored.revision();
-        stored.value().ifPresentOrElse(value -> restore(host, value), () -> {
+        stored.value().ifPresentOrElse(value -> restore(instance, value), () -> {
             if (revision > 0) {
-                host.keeping().livesAgain(host.behavior().now());
+                instance.getOrCreateTracker()
+                        .startNewGeneration(instance.behavior().now());
             }
         });
     }
 
-    private void restore(Instance host, Object value) {
+    private void restore(Instance instance, Object value) {
         if (!(value instanceof StoredState stored)) {
-            throw new UnserializableMessage("the stored state of " + entity.label() + " is a " + value.getClass());
+            throw new UnserializableMessage(
+                    "the stored state of " + entity.label() + " has the unexpected type " + value.getClass());
         }
-        kept = type.rollout().isUnderWay() ? type.protocol().keptIn(stored.state()) : KeptComponents.NONE;
-        host.behavior().restore(type.protocol().state(stored.state()));
-        host.remember(stored.ledger());
+        keptComponents = type.rollout().isInProgress()
+                ? type.protocol().extractPreservedComponents(stored.state())
+                : PreservedComponents.NONE;
+        instance.behavior().restoreState(type.protocol().decodeState(stored.state()));
+        instance.restoreDeliveryState(stored.deliveryState());
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // the report carries the outcome
-    private void report(CompletableFuture<?> outcome) {
-        outcome.whenComplete((done, failure) ->
-                entity.tell(new Report(this, failure == null ? Result.DONE : Result.FAILED, causeOf(failure))));
+    private void reportWhenComplete(CompletableFuture<?> outcome) {
+        outcome.whenComplete((done, failure) -> entity.tell(
+                new Report(this, failure == null ? Result.SUCCEEDED : Result.FAILED, unwrapCause(failure))));
     }
 
     /** What the store answers, or a failure when it does not in time. The store's own future is left alone. */
-    private static <T> CompletableFuture<T> answered(CompletionStage<T> answer, Duration longest) {
-        return answer.toCompletableFuture().copy().orTimeout(longest.toNanos(), TimeUnit.NANOSECONDS);
+    private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> operation, Duration timeout) {
+        return operation.toCompletableFuture().copy().orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private static @Nullable Throwable causeOf(@Nullable Throwable failure) {
+    private static @Nullable Throwable unwrapCause(@Nullable Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 }

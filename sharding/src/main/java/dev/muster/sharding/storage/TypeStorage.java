@@ -2,11 +2,11 @@ package dev.muster.sharding.storage;
 
 import dev.muster.sharding.SnapshotSettings;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.Rollout;
-import dev.muster.sharding.codec.StateForm.Use;
+import dev.muster.sharding.codec.RolloutGuard;
+import dev.muster.sharding.codec.SnapshotSchema.Usability;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.delivery.LedgerPart;
-import dev.muster.sharding.storage.RecoveryPlan.Found;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
@@ -18,19 +18,20 @@ import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
  * How the entities of one type are stored.
  *
  * @param rollout whether another release serves the type, too
- * @param rebuilds lets the node's entities wait for each other when they have a long history to replay
+ * @param rebuildLimiter lets the node's entities wait for each other when they have a long history to replay
  */
-public record TypeStorage(TypeProtocol protocol, Rollout rollout, SnapshotSettings snapshots, Rebuilds rebuilds) {
+public record TypeStorage(
+        TypeProtocol protocol, RolloutGuard rollout, SnapshotSettings snapshots, RebuildLimiter rebuildLimiter) {
     /**
      * Where one instance of an entity keeps what it decides to keep.
      *
      * @param ownerActor that of its shard
      */
-    public Storage open(Storage.Client entity, ActorRef ownerActor, ActorSystem system) {
+    public EntityStorage open(EntityStorage.Client entity, ActorRef ownerActor, ActorSystem system) {
         if (protocol.isEventSourced()) {
             return new EventStorage(entity, this, ownerActor);
         }
-        return protocol.isDurable() ? new StateStorage(entity, this, states(system)) : Storage.NONE;
+        return protocol.isDurable() ? new StateStorage(entity, this, durableStateStore(system)) : EntityStorage.NONE;
     }
 
     /**
@@ -39,7 +40,7 @@ public record TypeStorage(TypeProtocol protocol, Rollout rollout, SnapshotSettin
      * @throws IllegalArgumentException when the actor system has no durable state store
      */
     @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
-    public static DurableStateUpdateStore<Object> states(ActorSystem system) {
+    public static DurableStateUpdateStore<Object> durableStateStore(ActorSystem system) {
         return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }
 
@@ -53,27 +54,29 @@ public record TypeStorage(TypeProtocol protocol, Rollout rollout, SnapshotSettin
      *
      * @throws UnserializableMessage when it is no event of this type
      */
-    public Object eventIn(Object stored) {
+    public Object decodeEvent(Object stored) {
         if (stored instanceof StoredEvent event) {
-            return protocol.event(event.event());
+            return protocol.decodeEvent(event.event());
         }
-        throw new UnserializableMessage(
-                "the journal has a " + stored.getClass().getName() + " as an event of " + protocol.name());
+        throw new UnserializableMessage("the journal contains a "
+                + stored.getClass().getName() + " where an event of " + protocol.name() + " was expected");
     }
 
-    /** What a snapshot is good for. One that cannot be decoded is of no use, and {@code unreadable} hears why. */
-    Found found(SnapshotPlace place, SelectedSnapshot snapshot, Consumer<UnserializableMessage> unreadable) {
+    /** What a snapshot is good for. One that cannot be decoded is of no use, and {@code onUnreadable} hears why. */
+    Candidate evaluateSnapshot(
+            SnapshotSlot slot, SelectedSnapshot snapshot, Consumer<UnserializableMessage> onUnreadable) {
         long sequenceNr = snapshot.metadata().sequenceNr();
         if (snapshot.snapshot() instanceof StoredState stored) {
-            Object mark = snapshot.metadata().metadata().getOrElse(() -> null);
-            Use use = protocol.stateForm().useOf(stored.state(), mark == null ? null : mark.toString());
+            Object marker = snapshot.metadata().metadata().getOrElse(() -> null);
+            Usability usability =
+                    protocol.snapshotSchema().usabilityOf(stored.state(), marker == null ? null : marker.toString());
             try {
-                Object state = use == Use.NEVER ? null : protocol.state(stored.state());
-                return new Found(place, sequenceNr, use, state, stored.ledger());
+                Object state = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
+                return new Candidate(slot, sequenceNr, usability, state, stored.deliveryState());
             } catch (UnserializableMessage failure) {
-                unreadable.accept(failure);
+                onUnreadable.accept(failure);
             }
         }
-        return new Found(place, sequenceNr, Use.NEVER, null, LedgerPart.NOTHING);
+        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY);
     }
 }

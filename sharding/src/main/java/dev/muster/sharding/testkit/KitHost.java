@@ -12,24 +12,24 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.behavior.DeferredReplies;
+import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.LedgerKeeper;
-import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.behavior.EntityEnvironment;
 import dev.muster.sharding.behavior.PipeSink;
-import dev.muster.sharding.behavior.PutOff;
-import dev.muster.sharding.behavior.References;
 import dev.muster.sharding.behavior.StuckWorkflows;
-import dev.muster.sharding.codec.RoundTrip;
+import dev.muster.sharding.codec.CodecRoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.LedgerPart;
-import dev.muster.sharding.delivery.Retention;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.delivery.ReplyRetention;
 import dev.muster.sharding.delivery.RetryState;
-import dev.muster.sharding.request.Delivery;
 import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.RequestKey;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.storage.TypeStorage;
 import dev.muster.sharding.threads.EntityThreads;
 import java.time.Duration;
@@ -44,7 +44,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts one entity for an {@link EntityKit}, as a node does for a cluster. Not thread safe. */
-public final class KitHost<E extends Entity<E>> implements References {
+public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
     private final Supplier<E> factory;
     private final Function<E, EntityBehavior> behaviorOf;
     private final Consumer<KitMessage> onSent;
@@ -53,24 +53,24 @@ public final class KitHost<E extends Entity<E>> implements References {
     private final Class<?> type;
     private final TypeProtocol protocol;
     private final KitStore store;
-    private final LedgerKeeper keeper;
-    private final KitRelay relay;
-    private final KitTime time = new KitTime();
-    private final KitIdleness idleness;
+    private final DeliveryTracker deliveryTracker;
+    private final KitMessageRelay relay;
+    private final KitScheduler scheduler = new KitScheduler();
+    private final KitIdleTimer idleTimer;
     /** What waits to be handled: requests brought home by pipes, and those that the entity sent itself. */
-    private final Queue<Runnable> inbox = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> pendingTasks = new ConcurrentLinkedQueue<>();
 
     /** Belongs to the node, so it survives passivation but not a restart. */
-    private StuckWorkflows stuck = new StuckWorkflows();
+    private StuckWorkflows stuckWorkflows = new StuckWorkflows();
 
     private EntityBehavior behavior;
-    private boolean isInMemory;
+    private boolean isActive;
     /** What the present instance is to answer later. */
-    private PutOff putOff;
+    private DeferredReplies deferredReplies;
     /** How often the entity was erased: what a pipe of an earlier life delivers is dropped. */
-    private int lives;
+    private int generation;
     /** The test's thread while it runs a blocking call. */
-    private volatile @Nullable Thread blockingCaller;
+    private volatile @Nullable Thread blockingCallThread;
 
     /**
      * Creates and activates the entity.
@@ -89,106 +89,120 @@ public final class KitHost<E extends Entity<E>> implements References {
         this.onSent = onSent;
         this.id = id;
         this.settings = settings;
-        E first = factory.get();
-        this.type = first.getClass();
-        this.behavior = behaviorOf.apply(first);
-        this.protocol = new TypeProtocol(first.getClass(), behavior.handled(), behavior.upcasts());
+        E firstInstance = factory.get();
+        this.type = firstInstance.getClass();
+        this.behavior = behaviorOf.apply(firstInstance);
+        this.protocol = new TypeProtocol(firstInstance.getClass(), behavior.handledRequestTypes(), behavior.upcasts());
         this.store = new KitStore(protocol);
-        this.keeper = new LedgerKeeper(protocol, Retention.DEFAULT, 1);
-        this.relay = new KitRelay(protocol, time, keeper, this);
-        this.idleness = new KitIdleness(time, settings, () -> behavior.hasPipes(), this::leaveAsIdle);
-        this.putOff = start();
+        this.deliveryTracker = new DeliveryTracker(protocol, ReplyRetention.DEFAULT, 1);
+        this.relay = new KitMessageRelay(protocol, scheduler, deliveryTracker, this);
+        this.idleTimer =
+                new KitIdleTimer(scheduler, settings, () -> behavior.hasPendingPipes(), this::passivateIdleEntity);
+        this.deferredReplies = activateInstance();
     }
 
     /** Like {@link #ask}, for a request with an idempotency key. */
     public List<Object> askOnce(
-            String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onAnswer) {
-        protocol.requireStored();
-        return askWithKey(request, new RequestKey(key, time.now().toEpochMilli()), new KitCaller(onAnswer));
+            String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
+        protocol.requireIdempotencySupport();
+        return handleTestAsk(
+                request, new IdempotencyKey(key, scheduler.now().toEpochMilli()), new KitPendingAsk(onComplete));
     }
 
     /**
      * Handles a request from the test and returns the events that it wrote.
      *
-     * @param onAnswer receives the reply or the failure, now or later; only its first call counts
+     * @param onComplete receives the reply or the failure, now or later; only its first call counts
      */
-    public List<Object> ask(Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onAnswer) {
-        return askWithKey(request, null, new KitCaller(onAnswer));
+    public List<Object> ask(Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
+        return handleTestAsk(request, null, new KitPendingAsk(onComplete));
     }
 
-    private List<Object> askWithKey(Request<E, ?> request, @Nullable RequestKey key, KitCaller caller) {
+    private List<Object> handleTestAsk(Request<E, ?> request, @Nullable IdempotencyKey key, KitPendingAsk pendingAsk) {
         advance(Duration.ZERO);
-        requireTime();
-        List<Object> written = handle(delivery(RoundTrip.request(protocol, request), key, caller::answer), true);
-        drain();
-        if (!caller.isAnswered()) {
-            time.after(caller, settings.askTimeout(), () -> caller.answer(null, lateAnswerTo(request)));
+        requireNotOverloaded();
+        List<Object> written = handleRequest(
+                createDelivery(CodecRoundTrip.roundTripRequest(protocol, request), key, pendingAsk::complete), true);
+        runPendingTasks();
+        if (!pendingAsk.isCompleted()) {
+            scheduler.scheduleOnce(
+                    pendingAsk,
+                    settings.askTimeout(),
+                    () -> pendingAsk.complete(null, createDeferredReplyTimeout(request)));
         }
         return written;
     }
 
-    static AskTimeout askTimeout(String entity, String request, Duration timeout, String progress) {
+    static AskTimeout createAskTimeout(String entity, String request, Duration timeout, String progress) {
         return new AskTimeout(new AskTimeout.Circumstances(entity, request, timeout, "of the kit", null, progress));
     }
 
-    private AskTimeout lateAnswerTo(Request<E, ?> request) {
-        return askTimeout(
+    private AskTimeout createDeferredReplyTimeout(Request<E, ?> request) {
+        return createAskTimeout(
                 protocol.name() + " [" + id + "]",
-                WireNames.readable(request.getClass()),
+                WireNames.displayName(request.getClass()),
                 settings.askTimeout(),
-                "it was to answer later");
+                "the entity deferred its reply");
     }
 
-    private Delivery delivery(
-            Object request, @Nullable RequestKey key, BiConsumer<@Nullable Object, @Nullable EntityException> answer) {
-        KitAsker asker =
-                new KitAsker(protocol, request.getClass(), answer, again -> inbox.add(() -> handle(again, false)));
-        return new Delivery(protocol.name(), id, request, asker, key);
+    private RequestDelivery createDelivery(
+            Object request,
+            @Nullable IdempotencyKey key,
+            BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
+        KitReplyTo replyTo = new KitReplyTo(
+                protocol,
+                request.getClass(),
+                onComplete,
+                redelivery -> pendingTasks.add(() -> handleRequest(redelivery, false)));
+        return new RequestDelivery(protocol.name(), id, request, replyTo, key);
     }
 
     /** Has a request handled and answers it, now or later; returns the events that are written. */
-    private List<Object> handle(Delivery delivery, boolean isFromCaller) {
-        bringBack();
+    private List<Object> handleRequest(RequestDelivery delivery, boolean isFromCaller) {
+        ensureActive();
         Object request = delivery.request();
-        if (keeper.settles(delivery, request, time.now().toEpochMilli())) {
+        if (deliveryTracker.tryAnswerWithoutHandler(
+                delivery, request, scheduler.now().toEpochMilli())) {
             return List.of();
         }
-        KitRun run;
+        KitOutputHandler result;
         try {
-            run = carryOut(keeper.isInHand() ? behavior.receiveOnce(request) : behavior.receive(request), isFromCaller);
+            result = applyOutputs(
+                    deliveryTracker.hasCurrentInput() ? behavior.receiveIdempotent(request) : behavior.receive(request),
+                    isFromCaller);
         } finally {
-            keeper.putDown();
+            deliveryTracker.clearCurrentInput();
         }
-        if (run.later != null) {
-            putOff.add(run.later, delivery, request.getClass());
-        } else if (run.rejection != null) {
-            delivery.replyTo().fail(Verdict.REJECTED, run.rejection);
+        if (result.deferredReplies != null) {
+            deferredReplies.add(result.deferredReplies, delivery, request.getClass());
+        } else if (result.rejection != null) {
+            delivery.replyTo().fail(ReplyStatus.REJECTED, result.rejection);
         } else {
-            delivery.replyTo().reply(request.getClass(), run.reply);
+            delivery.replyTo().reply(request.getClass(), result.reply);
         }
-        return run.written;
+        return result.writtenEvents;
     }
 
     /** Returns the sink of a pipe that starts now. */
     PipeSink openPipe() {
-        int life = lives;
+        int generationAtStart = generation;
         return new PipeSink() {
             @Override
             public void accept(Supplier<Object> request) {
-                later(() -> {
-                    if (life == lives && isInMemory) {
-                        carryOut(behavior.receivePiped(request));
+                enqueueTask(() -> {
+                    if (generationAtStart == generation && isActive) {
+                        applyOutputs(behavior.receivePiped(request));
                     }
                 });
             }
 
             @Override
             public Runnable runBlocking(Runnable work) {
-                blockingCaller = Thread.currentThread();
+                blockingCallThread = Thread.currentThread();
                 try {
                     work.run();
                 } finally {
-                    blockingCaller = null;
+                    blockingCallThread = null;
                 }
                 return () -> {};
             }
@@ -201,63 +215,63 @@ public final class KitHost<E extends Entity<E>> implements References {
     }
 
     /** Refuses a wait on the test's own thread, which would never end. */
-    void checkWait(EntityBehavior sender, Class<?> to, String toId) {
-        boolean isInHandler = sender.turn().isRunBy(Thread.currentThread());
-        if (isInHandler && isItself(to, toId)) {
-            throw EntityThreads.selfWait(protocol.name() + " [" + id + "]");
+    void checkAwaitAllowed(EntityBehavior sender, Class<?> targetType, String targetId) {
+        boolean isInHandler = sender.sideEffects().isRunBy(Thread.currentThread());
+        if (isInHandler && isEntityUnderTest(targetType, targetId)) {
+            throw EntityThreads.selfWaitError(protocol.name() + " [" + id + "]");
         }
-        if (isInHandler || Thread.currentThread().equals(blockingCaller)) {
+        if (isInHandler || Thread.currentThread().equals(blockingCallThread)) {
             throw new IllegalStateException(
                     "await would never return in an EntityKit, because the entity runs on the"
                             + " test's thread. Use pipe(entity(...).ask(...), ...) and answer through sent(), or test with a Node");
         }
     }
 
-    void erased() {
-        lives++;
+    void onErased() {
+        generation++;
     }
 
-    void used() {
-        idleness.used();
+    void resetIdleTimer() {
+        idleTimer.reset();
     }
 
-    private void requireTime() {
-        String refusal = behavior.refusal();
-        if (refusal != null) {
-            throw new Overloaded(refusal);
+    private void requireNotOverloaded() {
+        String overloadReason = behavior.overloadReason();
+        if (overloadReason != null) {
+            throw new Overloaded(overloadReason);
         }
     }
 
     /** Lets the entity leave memory, and come back at another time. */
     public void restartAt(Instant now) {
-        leaveMemory();
-        time.startAt(now);
-        stuck = new StuckWorkflows();
-        recover();
+        passivate();
+        scheduler.resetTo(now);
+        stuckWorkflows = new StuckWorkflows();
+        discardTasksAndRestart();
     }
 
     /** Starts with what an earlier release has stored. */
     public void restartFromEvents(List<Object> events) {
-        store.beginWithEvents(events);
-        keeper.clear();
-        recover();
+        store.replaceWithEvents(events);
+        deliveryTracker.clear();
+        discardTasksAndRestart();
     }
 
     /** The same with a state. */
     public void restartFromState(Object state) {
-        store.beginWithState(state);
-        keeper.clear();
-        recover();
+        store.replaceWithState(state);
+        deliveryTracker.clear();
+        discardTasksAndRestart();
     }
 
     @Override
     public Instant now() {
-        return time.now();
+        return scheduler.now();
     }
 
     @Override
-    public StuckWorkflows stuck() {
-        return stuck;
+    public StuckWorkflows stuckWorkflows() {
+        return stuckWorkflows;
     }
 
     public String persistenceId() {
@@ -273,166 +287,167 @@ public final class KitHost<E extends Entity<E>> implements References {
     }
 
     public void advance(Duration duration) {
-        drain();
-        time.advance(duration);
+        runPendingTasks();
+        scheduler.advance(duration);
     }
 
-    private void leaveMemory() {
-        if (isInMemory) {
-            carryOut(behavior.passivate());
+    private void passivate() {
+        if (isActive) {
+            applyOutputs(behavior.passivate());
             if (protocol.isEventSourced()) {
-                protocol.state(protocol.state(behavior.state()));
+                protocol.decodeState(protocol.encodeState(behavior.state()));
             }
-            isInMemory = false;
+            isActive = false;
         }
     }
 
     /** Who still waits for an answer asks again, which brings it back. */
-    private void leaveAsIdle() {
-        leaveMemory();
-        putOff.end();
-        drain();
+    private void passivateIdleEntity() {
+        passivate();
+        deferredReplies.close();
+        runPendingTasks();
     }
 
     /** A timer is over. */
-    void fire(Object request) {
-        idleness.used();
-        carryOut(behavior.receive(request));
-        drain();
+    void onTimerFired(Object request) {
+        idleTimer.reset();
+        applyOutputs(behavior.receive(request));
+        runPendingTasks();
     }
 
-    public void drain() {
-        for (Runnable next = inbox.poll(); next != null; next = inbox.poll()) {
+    public void runPendingTasks() {
+        for (Runnable next = pendingTasks.poll(); next != null; next = pendingTasks.poll()) {
             next.run();
         }
     }
 
     @Override
-    public <T extends Entity<T>> EntityRef<T> to(Class<T> other, String otherId, EntityBehavior sender) {
-        return new KitRef<>(other, EntityName.requireValidId(otherId), settings.askTimeout(), sender, this);
+    public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> targetType, String targetId, EntityBehavior sender) {
+        return new KitEntityRef<>(targetType, EntityName.requireValidId(targetId), settings.askTimeout(), sender, this);
     }
 
     @Override
-    public Object worker() {
+    public Object currentThread() {
         return Thread.currentThread();
     }
 
-    KitRelay relay() {
+    KitMessageRelay relay() {
         return relay;
     }
 
-    boolean isItself(Class<?> to, String toId) {
-        return to == type && toId.equals(id);
+    boolean isEntityUnderTest(Class<?> targetType, String targetId) {
+        return targetType == type && targetId.equals(id);
     }
 
     /** Hands a request to the test, or to the entity itself. */
     void deliver(KitMessage request) {
-        if (isItself(request.type(), request.id())) {
-            later(() -> handle(request));
+        if (isEntityUnderTest(request.type(), request.id())) {
+            enqueueTask(() -> handleSelfMessage(request));
         } else {
             onSent.accept(request);
         }
     }
 
     /** Does something with the next call of the kit, or with this one. For any thread. */
-    void later(Runnable action) {
-        inbox.add(action);
+    void enqueueTask(Runnable action) {
+        pendingTasks.add(action);
     }
 
     /** Carries out what the behavior decides, in memory. */
-    void act(Function<EntityBehavior, List<Output>> input) {
-        bringBack();
+    void activateAndRun(Function<EntityBehavior, List<BehaviorOutput>> input) {
+        ensureActive();
         try {
-            carryOut(input.apply(behavior));
+            applyOutputs(input.apply(behavior));
         } finally {
-            keeper.putDown();
+            deliveryTracker.clearCurrentInput();
         }
-        drain();
+        runPendingTasks();
     }
 
-    private void bringBack() {
-        if (!isInMemory) {
-            startAgain();
+    private void ensureActive() {
+        if (!isActive) {
+            restartInstance();
         }
-        idleness.used();
+        idleTimer.reset();
     }
 
     /** Handles what the entity sent itself. */
-    private void handle(KitMessage send) {
+    private void handleSelfMessage(KitMessage message) {
         try {
-            requireTime();
-            handle(
-                    send.kind() == Sent.Kind.ASK
-                            ? delivery(send.request(), null, send::answer)
-                            : new Delivery(protocol.name(), id, send.request(), ReplyTo.NOBODY),
+            requireNotOverloaded();
+            handleRequest(
+                    message.kind() == Sent.Kind.ASK
+                            ? createDelivery(message.request(), null, message::complete)
+                            : new RequestDelivery(protocol.name(), id, message.request(), ReplyTo.IGNORE),
                     false);
         } catch (EntityException failed) {
-            send.answer(null, failed);
-            if (send.kind() == Sent.Kind.TELL) {
+            message.complete(null, failed);
+            if (message.kind() == Sent.Kind.TELL) {
                 throw failed;
             }
         }
     }
 
-    private void recover() {
-        inbox.clear();
-        startAgain();
+    private void discardTasksAndRestart() {
+        pendingTasks.clear();
+        restartInstance();
     }
 
-    private void startAgain() {
-        isInMemory = false;
-        time.clear();
-        putOff.end();
-        LedgerPart stored = keeper.all();
-        RetryState retries = keeper.retryState();
-        keeper.clear();
-        keeper.add(stored);
+    private void restartInstance() {
+        isActive = false;
+        scheduler.cancelAllExceptAskTimeouts();
+        deferredReplies.close();
+        DeliveryRecord deliveryState = deliveryTracker.snapshot();
+        RetryState retries = deliveryTracker.retryState();
+        deliveryTracker.clear();
+        deliveryTracker.restore(deliveryState);
         if (retries != null) { // The test is asked for its answers again, as after a crash.
-            keeper.resume(new RetryState(List.of(), List.of(), retries.postponedReminders()));
+            deliveryTracker.restoreRetryState(new RetryState(List.of(), List.of(), retries.postponedReminders()));
         }
         behavior = behaviorOf.apply(factory.get());
-        putOff = start();
+        deferredReplies = activateInstance();
     }
 
-    private PutOff start() {
+    private DeferredReplies activateInstance() {
         behavior.open(id, this);
-        behavior.handlers().attach(protocol, keeper::reminders);
-        store.restore(behavior);
-        idleness.used();
-        KitRun run = new KitRun(this, behavior, store, keeper, time).carryOut(behavior.activate());
-        if (run.failure != null) {
-            throw failed(run.failure);
+        behavior.handlers().attachTaggedReplyHandler(protocol, deliveryTracker::reminders);
+        store.replayInto(behavior);
+        idleTimer.reset();
+        KitOutputHandler result = new KitOutputHandler(this, behavior, store, deliveryTracker, scheduler)
+                .applyOutputs(behavior.activate());
+        if (result.failure != null) {
+            throw toEntityException(result.failure);
         }
-        isInMemory = true;
-        relay.goOn();
-        return new PutOff(behavior);
+        isActive = true;
+        relay.sendOutboxAndScheduleReminder();
+        return new DeferredReplies(behavior);
     }
 
-    private KitRun carryOut(List<Output> outputs) {
-        return carryOut(outputs, false);
+    private KitOutputHandler applyOutputs(List<BehaviorOutput> outputs) {
+        return applyOutputs(outputs, false);
     }
 
-    private KitRun carryOut(List<Output> outputs, boolean isFromCaller) {
-        KitRun run = new KitRun(this, behavior, store, keeper, time);
-        run.isFromCaller = isFromCaller;
-        run.carryOut(outputs);
-        if (run.blocked != null) { // Only the test can make room, so there is no point in waiting.
-            putOff.withdraw();
-            throw new NotOwner(protocol.name() + " [" + id + "] cannot do this yet: " + run.blocked);
+    private KitOutputHandler applyOutputs(List<BehaviorOutput> outputs, boolean isFromCaller) {
+        KitOutputHandler result = new KitOutputHandler(this, behavior, store, deliveryTracker, scheduler);
+        result.isFromCaller = isFromCaller;
+        result.applyOutputs(outputs);
+        if (result.blockedReason != null) { // Only the test can make room, so there is no point in waiting.
+            deferredReplies.returnUnsentReplies();
+            throw new NotOwner(protocol.name() + " [" + id + "] cannot do this yet: " + result.blockedReason);
         }
-        if (run.failure != null) {
-            recover();
-            throw failed(run.failure);
+        if (result.failure != null) {
+            discardTasksAndRestart();
+            throw toEntityException(result.failure);
         }
-        if (run.isForgotten) {
-            startAgain();
-        } else if (run.hasWritten) {
-            relay.goOn();
+        if (result.isErased) {
+            restartInstance();
+        } else if (result.hasWritten) {
+            relay.sendOutboxAndScheduleReminder();
         }
-        return run;
+        return result;
     }
 
-    private EntityException failed(Throwable cause) {
+    private EntityException toEntityException(Throwable cause) {
         return cause instanceof UnserializableMessage unserializable
                 ? unserializable
                 : new EntityFailed(protocol.name() + " [" + id + "] failed: " + cause, cause);

@@ -13,7 +13,7 @@ public final class KitMessage {
     private final String id;
     private final Object request;
     private final Kind kind;
-    private final CompletableFuture<@Nullable Object> answer = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Object> replyFuture = new CompletableFuture<>();
 
     KitMessage(Class<?> type, String id, Object request, Kind kind) {
         this.type = type;
@@ -38,24 +38,24 @@ public final class KitMessage {
         return kind;
     }
 
-    public CompletableFuture<@Nullable Object> answer() {
-        return answer;
+    public CompletableFuture<@Nullable Object> replyFuture() {
+        return replyFuture;
     }
 
-    void answer(@Nullable Object value, @Nullable EntityException failure) {
+    void complete(@Nullable Object value, @Nullable EntityException failure) {
         if (failure == null) {
-            answer.complete(value);
+            replyFuture.complete(value);
         } else {
-            answer.completeExceptionally(failure);
+            replyFuture.completeExceptionally(failure);
         }
     }
 
     /** Fails the request with a timeout, unless it has been answered. */
-    void expire(Duration timeout) {
-        answer.completeExceptionally(KitHost.askTimeout(
+    void failWithTimeout(Duration timeout) {
+        replyFuture.completeExceptionally(KitHost.createAskTimeout(
                 type.getSimpleName() + " [" + id + "]",
                 request.getClass().getSimpleName(),
                 timeout,
-                "the test did not answer"));
+                "the test did not respond to this request"));
     }
 }

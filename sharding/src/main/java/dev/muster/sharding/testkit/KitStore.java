@@ -2,7 +2,7 @@ package dev.muster.sharding.testkit;
 
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** What the entity in an {@link EntityKit} has stored, in the real encoding. */
 final class KitStore {
     private final TypeProtocol protocol;
-    private final List<Encoded> journal = new ArrayList<>();
-    private @Nullable Encoded saved;
+    private final List<EncodedValue> journal = new ArrayList<>();
+    private @Nullable EncodedValue savedState;
 
     KitStore(TypeProtocol protocol) {
         this.protocol = protocol;
@@ -21,51 +21,52 @@ final class KitStore {
 
     /** All events, as they are read today. */
     List<Object> events() {
-        return journal.stream().map(protocol::event).toList();
+        return journal.stream().map(protocol::decodeEvent).toList();
     }
 
     /** Encodes events. The result appends them, and returns them as they will be read. */
     Supplier<List<Object>> prepareEvents(List<Object> events) {
-        List<Encoded> encoded = events.stream().map(protocol::event).toList();
-        List<Object> read = encoded.stream().map(protocol::event).toList();
+        List<EncodedValue> encoded = events.stream().map(protocol::encodeEvent).toList();
+        List<Object> decoded = encoded.stream().map(protocol::decodeEvent).toList();
         return () -> {
             journal.addAll(encoded);
-            return read;
+            return decoded;
         };
     }
 
     /** Encodes a state. The result stores it. */
     Runnable prepareState(Object state) {
-        Encoded encoded = protocol.state(state);
-        protocol.state(encoded);
-        return () -> saved = encoded;
+        EncodedValue encoded = protocol.encodeState(state);
+        protocol.decodeState(encoded);
+        return () -> savedState = encoded;
     }
 
     void clear() {
         journal.clear();
-        saved = null;
+        savedState = null;
     }
 
     /** Has events as an earlier release has stored them, and nothing else. */
-    void beginWithEvents(List<Object> events) {
-        List<Encoded> stored = events.stream().map(protocol::storedEvent).toList();
-        stored.forEach(protocol::event);
+    void replaceWithEvents(List<Object> events) {
+        List<EncodedValue> stored =
+                events.stream().map(protocol::encodeEventAsDeclaredVersion).toList();
+        stored.forEach(protocol::decodeEvent);
         clear();
         journal.addAll(stored);
     }
 
     /** Has a state as an earlier release has stored it, and nothing else. */
-    void beginWithState(Object state) {
-        Encoded stored = protocol.storedState(state);
-        protocol.state(stored);
+    void replaceWithState(Object state) {
+        EncodedValue stored = protocol.encodeStateAsDeclaredVersion(state);
+        protocol.decodeState(stored);
         clear();
-        saved = stored;
+        savedState = stored;
     }
 
-    void restore(EntityBehavior behavior) {
-        if (saved != null) {
-            behavior.restore(protocol.state(saved));
+    void replayInto(EntityBehavior behavior) {
+        if (savedState != null) {
+            behavior.restoreState(protocol.decodeState(savedState));
         }
-        events().forEach(behavior::recover);
+        events().forEach(behavior::replayEvent);
     }
 }

@@ -24,7 +24,7 @@ public final class BlockingCalls {
     private static final int FIRST_JDK_WITH_VIRTUAL_THREADS = 21;
 
     private final String typeName;
-    private final ThreadFactory threads;
+    private final ThreadFactory threadFactory;
 
     /** Null with virtual threads. */
     private final @Nullable ThreadPoolExecutor pool;
@@ -35,25 +35,25 @@ public final class BlockingCalls {
 
     BlockingCalls(String typeName, int platformThreads, ClassLoader classLoader) {
         boolean isVirtual = Runtime.version().feature() >= FIRST_JDK_WITH_VIRTUAL_THREADS;
-        ThreadFactory plain = isVirtual ? virtualThreads() : BlockingCalls::platformThread;
+        ThreadFactory baseFactory = isVirtual ? virtualThreadFactory() : BlockingCalls::newPlatformThread;
         AtomicInteger numbers = new AtomicInteger();
         this.typeName = typeName;
-        this.threads = work -> {
-            Thread thread = plain.newThread(work);
+        this.threadFactory = work -> {
+            Thread thread = baseFactory.newThread(work);
             thread.setName("muster-blocking-" + typeName + "-" + numbers.incrementAndGet());
             thread.setDaemon(true);
             thread.setContextClassLoader(classLoader);
             return thread;
         };
-        this.pool = isVirtual ? null : boundedPool(platformThreads, threads);
+        this.pool = isVirtual ? null : newBoundedPool(platformThreads, threadFactory);
     }
 
     /** A pooled thread would keep the thread-locals that it inherited, such as a tenant, for other entities' calls. */
-    private static Thread platformThread(Runnable work) {
+    private static Thread newPlatformThread(Runnable work) {
         return new Thread(null, work, "", 0, /* inheritThreadLocals= */ false);
     }
 
-    private static ThreadFactory virtualThreads() {
+    private static ThreadFactory virtualThreadFactory() {
         try {
             Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
             Class<?> builderType = Class.forName("java.lang.Thread$Builder");
@@ -66,7 +66,7 @@ public final class BlockingCalls {
         }
     }
 
-    private static ThreadPoolExecutor boundedPool(int size, ThreadFactory threads) {
+    private static ThreadPoolExecutor newBoundedPool(int size, ThreadFactory threads) {
         ThreadPoolExecutor pool =
                 new ThreadPoolExecutor(size, size, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
         pool.allowCoreThreadTimeOut(true);
@@ -91,7 +91,7 @@ public final class BlockingCalls {
         calls.add(call);
         try {
             if (pool == null) {
-                threads.newThread(call).start();
+                threadFactory.newThread(call).start();
             } else {
                 pool.execute(call);
             }
@@ -102,7 +102,7 @@ public final class BlockingCalls {
         return call::abort;
     }
 
-    int inProgress() {
+    int inProgressCount() {
         return calls.size();
     }
 

@@ -32,20 +32,20 @@ final class BlockingDetector {
 
     private static final long UNKNOWN = -1;
 
-    private final ThreadMXBean jvm = ManagementFactory.getThreadMXBean();
+    private final ThreadMXBean threadBean = ManagementFactory.getThreadMXBean();
     private final Consumer<ThreadProgress> onSlowInput;
-    private Map<ThreadProgress, Observation> observations = new HashMap<>();
+    private Map<ThreadProgress, InputSample> observations = new HashMap<>();
 
     /** One input of one task. */
-    private static final class Observation {
+    private static final class InputSample {
         final int task;
         final int input;
         long elapsedNanos;
-        long ownNanos;
+        long attributedNanos;
         long lastCpuNanos = UNKNOWN;
         boolean isReported;
 
-        Observation(int task, int input) {
+        InputSample(int task, int input) {
             this.task = task;
             this.input = input;
             this.isReported = !ThreadProgress.isRunning(task);
@@ -61,26 +61,26 @@ final class BlockingDetector {
         long intervalNanos = Math.min(sinceLastSampleNanos, MAX_SAMPLE_NANOS);
         List<ThreadProgress> blocked = new ArrayList<>();
         boolean isHandlerBlocked = false;
-        Map<ThreadProgress, Observation> next = new HashMap<>();
+        Map<ThreadProgress, InputSample> next = new HashMap<>();
         for (ThreadProgress thread : threads) {
-            int task = thread.task();
+            int task = thread.taskCounter();
             if (thread.isIdle()) {
                 continue;
             }
-            int input = thread.input();
-            Observation observation = observations.get(thread);
-            if (observation == null || observation.task != task) {
-                next.put(thread, new Observation(task, input));
+            int input = thread.inputCounter();
+            InputSample inputSample = observations.get(thread);
+            if (inputSample == null || inputSample.task != task) {
+                next.put(thread, new InputSample(task, input));
                 continue;
             }
             boolean isWaiting = isWaiting(thread.thread);
-            if (observation.input == input) {
-                advance(observation, thread, isWaiting, intervalNanos);
+            if (inputSample.input == input) {
+                accumulateAndReport(inputSample, thread, isWaiting, intervalNanos);
             } else {
-                observation = new Observation(task, input);
+                inputSample = new InputSample(task, input);
             }
-            next.put(thread, observation);
-            if (isWaiting || observation.elapsedNanos >= REPORT_AFTER.toNanos()) {
+            next.put(thread, inputSample);
+            if (isWaiting || inputSample.elapsedNanos >= REPORT_AFTER.toNanos()) {
                 blocked.add(thread);
                 isHandlerBlocked |= ThreadProgress.isRunning(task);
             }
@@ -89,20 +89,21 @@ final class BlockingDetector {
         return isHandlerBlocked ? blocked : List.of(); // Subtasks always have a handler that waits for them.
     }
 
-    private void advance(Observation observation, ThreadProgress thread, boolean isWaiting, long intervalNanos) {
-        observation.elapsedNanos += intervalNanos;
-        if (observation.isReported) {
+    private void accumulateAndReport(
+            InputSample inputSample, ThreadProgress thread, boolean isWaiting, long intervalNanos) {
+        inputSample.elapsedNanos += intervalNanos;
+        if (inputSample.isReported) {
             return;
         }
         long cpuNanos = isWaiting ? UNKNOWN : cpuNanos(thread.thread);
         if (cpuNanos == UNKNOWN) {
-            observation.ownNanos += intervalNanos;
-        } else if (observation.lastCpuNanos != UNKNOWN) {
-            observation.ownNanos += cpuNanos - observation.lastCpuNanos;
+            inputSample.attributedNanos += intervalNanos;
+        } else if (inputSample.lastCpuNanos != UNKNOWN) {
+            inputSample.attributedNanos += cpuNanos - inputSample.lastCpuNanos;
         }
-        observation.lastCpuNanos = cpuNanos;
-        if (observation.ownNanos >= REPORT_AFTER.toNanos()) {
-            observation.isReported = true;
+        inputSample.lastCpuNanos = cpuNanos;
+        if (inputSample.attributedNanos >= REPORT_AFTER.toNanos()) {
+            inputSample.isReported = true;
             onSlowInput.accept(thread);
         }
     }
@@ -111,12 +112,12 @@ final class BlockingDetector {
         if (thread.getState() != Thread.State.RUNNABLE) {
             return true;
         }
-        ThreadInfo info = jvm.getThreadInfo(idOf(thread)); // Without a stack trace, this needs no safepoint.
+        ThreadInfo info = threadBean.getThreadInfo(idOf(thread)); // Without a stack trace, this needs no safepoint.
         return info != null && info.isInNative();
     }
 
     private long cpuNanos(Thread thread) {
-        return jvm.isThreadCpuTimeSupported() ? jvm.getThreadCpuTime(idOf(thread)) : UNKNOWN;
+        return threadBean.isThreadCpuTimeSupported() ? threadBean.getThreadCpuTime(idOf(thread)) : UNKNOWN;
     }
 
     @SuppressWarnings("deprecation") // Its replacement, threadId(), needs JDK 19.

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 
-/** Logs handlers that block or wait for a reply. Only the watchdog calls {@link #blocked}; the rest is thread safe. */
+/** Logs handlers that block or wait for a reply. Only the watchdog calls {@link #logBlockedHandler}; the rest is thread safe. */
 final class BlockingLog {
     static final int MAX_REPORTS_PER_MINUTE = 300;
 
@@ -22,16 +22,16 @@ final class BlockingLog {
     private int reportsInMinute;
 
     /** Carries a stack into the log. */
-    private static final class Stack extends Throwable {
+    private static final class ThreadStack extends Throwable {
         private static final long serialVersionUID = 1L;
 
-        Stack(Thread thread) {
+        ThreadStack(Thread thread) {
             super("the stack of thread " + thread.getName());
             setStackTrace(thread.getStackTrace());
         }
     }
 
-    void blocked(ThreadProgress thread) {
+    void logBlockedHandler(ThreadProgress thread) {
         long nowNanos = System.nanoTime();
         if (nowNanos - minuteStartNanos >= MINUTE_NANOS) {
             minuteStartNanos = nowNanos;
@@ -56,20 +56,20 @@ final class BlockingLog {
                     "A callback has blocked an entity thread for more than {} s. Attach blocking code to a reply with"
                             + " an executor of your own, as in thenApplyAsync(function, executor)",
                     seconds,
-                    new Stack(thread.thread));
+                    new ThreadStack(thread.thread));
         } else {
             LOG.warn(
                     "{} has blocked its thread for more than {} s {}. Move blocking work to pipeBlocking, or to"
                             + " callBlocking in a workflow",
                     entity.label(),
                     seconds,
-                    activityOf(entity),
-                    new Stack(thread.thread));
+                    describeActivity(entity),
+                    new ThreadStack(thread.thread));
         }
     }
 
-    void awaits(RunningEntity entity) {
-        String activity = activityOf(entity);
+    void warnAboutAwait(RunningEntity entity) {
+        String activity = describeActivity(entity);
         if (warnedOfAwait.add(List.of(entity.entityType(), activity))) {
             LOG.warn(
                     "{} waits for a reply {}, which blocks its thread and deadlocks if the other entity waits for this"
@@ -77,12 +77,12 @@ final class BlockingLog {
                             + " request",
                     entity.label(),
                     activity,
-                    new Stack(Thread.currentThread()));
+                    new ThreadStack(Thread.currentThread()));
         }
     }
 
-    static String activityOf(RunningEntity entity) {
+    static String describeActivity(RunningEntity entity) {
         Class<?> request = entity.currentRequest();
-        return request == null ? "outside a request handler" : "while handling " + WireNames.readable(request);
+        return request == null ? "outside a request handler" : "while handling " + WireNames.displayName(request);
     }
 }

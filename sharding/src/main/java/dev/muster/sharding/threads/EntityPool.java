@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * half of its threads are blocked, the next tier becomes current and takes over the queued tasks. Once the blocking has
  * ended, the pool steps back down. A tier starts threads only on demand, so an unused one costs nothing.
  *
- * <p>{@link #execute} is thread safe. Only the watchdog calls {@link #adapt}.
+ * <p>{@link #execute} is thread safe. Only the watchdog calls {@link #adjustTier}.
  */
 final class EntityPool implements Executor {
     private static final int GROWTH_FACTOR = 4;
@@ -43,7 +43,7 @@ final class EntityPool implements Executor {
     private int calmSamples;
 
     /**
-     * @param uncaught receives what a task throws
+     * @param exceptionHandler receives what a task throws
      * @param afterShutdown runs the tasks that arrive after {@link #shutdown}
      */
     EntityPool(
@@ -51,15 +51,15 @@ final class EntityPool implements Executor {
             int minThreads,
             int maxThreads,
             ClassLoader classLoader,
-            Thread.UncaughtExceptionHandler uncaught,
+            Thread.UncaughtExceptionHandler exceptionHandler,
             Executor afterShutdown) {
         this.name = name;
         this.classLoader = classLoader;
         this.afterShutdown = afterShutdown;
         for (int size = minThreads; size < maxThreads; size *= GROWTH_FACTOR) {
-            tiers.add(new Tier(tiers.size(), size, uncaught));
+            tiers.add(new Tier(tiers.size(), size, exceptionHandler));
         }
-        tiers.add(new Tier(tiers.size(), Math.max(minThreads, maxThreads), uncaught));
+        tiers.add(new Tier(tiers.size(), Math.max(minThreads, maxThreads), exceptionHandler));
         this.current = tiers.get(0);
     }
 
@@ -78,7 +78,7 @@ final class EntityPool implements Executor {
     }
 
     /** Returns the size of the current tier. */
-    int size() {
+    int currentTierSize() {
         return current.getParallelism();
     }
 
@@ -89,14 +89,14 @@ final class EntityPool implements Executor {
     }
 
     /** Chooses the tier, given the threads that are blocked in the latest sample. */
-    void adapt(List<ThreadProgress> blocked) {
+    void adjustTier(List<ThreadProgress> blocked) {
         int index = current.index;
         long blockedInCurrent =
                 blocked.stream().filter(thread -> thread.tier == index).count();
         boolean fitsLowerTier =
                 index > 0 && blocked.size() <= tiers.get(index - 1).getParallelism() / GROWTH_FACTOR;
         calmSamples = fitsLowerTier ? calmSamples + 1 : 0;
-        if (blockedInCurrent > size() / 2 && index + 1 < tiers.size()) {
+        if (blockedInCurrent > currentTierSize() / 2 && index + 1 < tiers.size()) {
             current = tiers.get(index + 1);
             highestUsedTier = Math.max(highestUsedTier, index + 1);
         } else if (calmSamples >= CALM_SAMPLES_BEFORE_SHRINKING) {
@@ -119,11 +119,11 @@ final class EntityPool implements Executor {
     private final class Tier extends ForkJoinPool {
         private final int index;
 
-        Tier(int index, int size, Thread.UncaughtExceptionHandler uncaught) {
+        Tier(int index, int size, Thread.UncaughtExceptionHandler exceptionHandler) {
             super(
                     size,
                     pool -> new PoolThread(pool, index),
-                    uncaught,
+                    exceptionHandler,
                     /* asyncMode= */ true,
                     size,
                     size + MAX_SPARE_THREADS,
@@ -154,7 +154,7 @@ final class EntityPool implements Executor {
         @Override
         public void run() {
             ThreadProgress progress = new ThreadProgress(EntityPool.this, tier);
-            progress.attach();
+            progress.bindToCurrentThread();
             threads.add(progress);
             try {
                 super.run();

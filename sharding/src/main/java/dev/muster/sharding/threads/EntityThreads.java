@@ -2,7 +2,7 @@ package dev.muster.sharding.threads;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.codec.PerSystem;
+import dev.muster.sharding.codec.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ public final class EntityThreads implements Extension {
     public static final String DISPATCHER = "muster.sharding.entity-dispatcher";
 
     private static final Logger LOG = OneLineLogger.of(EntityThreads.class);
-    private static final PerSystem<EntityThreads> ID = new PerSystem<>(EntityThreads::new);
+    private static final PerSystemExtensionId<EntityThreads> ID = new PerSystemExtensionId<>(EntityThreads::new);
     private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
     /** A burst that drains faster than this does not take the node out of the load balancer. */
@@ -63,7 +63,7 @@ public final class EntityThreads implements Extension {
         system.dispatchers()
                 .registerConfigurator(DISPATCHER, new PoolDispatcher(DISPATCHER, system.dispatchers(), pool));
         system.registerOnTermination(() -> isStopped = true);
-        Thread watchdog = new Thread(this::watch, system.name() + "-muster-entity-watchdog");
+        Thread watchdog = new Thread(this::runWatchdog, system.name() + "-muster-entity-watchdog");
         watchdog.setDaemon(true);
         watchdog.start();
     }
@@ -96,32 +96,32 @@ public final class EntityThreads implements Extension {
      *
      * @return the failure to raise if the thread is running that very entity, otherwise null
      */
-    public @Nullable IllegalStateException checkWait(String typeName, String entityId) {
+    public @Nullable IllegalStateException checkWaitForReply(String typeName, String entityId) {
         ThreadProgress thread = ThreadProgress.current();
         RunningEntity waiter = thread == null || thread.pool != pool ? null : thread.entity();
         if (waiter == null) {
             return null;
         }
         if (waiter.entityType().equals(typeName) && waiter.entityId().equals(entityId)) {
-            return selfWait(waiter.label());
+            return selfWaitError(waiter.label());
         }
-        log.awaits(waiter);
+        log.warnAboutAwait(waiter);
         return null;
     }
 
     /** Returns the failure of an entity that waits for its own reply. */
-    public static IllegalStateException selfWait(String label) {
+    public static IllegalStateException selfWaitError(String label) {
         return new IllegalStateException(label + " cannot wait for its own reply, because it handles one request at a"
                 + " time. Call the code directly, or use self().tell(...) or pipe(self().ask(...), ...)");
     }
 
     /** Returns how many handlers have blocked for more than a second since the node started. */
-    public long blockedHandlers() {
+    public long blockedHandlerCount() {
         return blockedHandlers.sum();
     }
 
     /** Returns how many entity threads are blocked now. */
-    public int blockedThreads() {
+    public int blockedThreadCount() {
         return blocked.size();
     }
 
@@ -129,11 +129,11 @@ public final class EntityThreads implements Extension {
     public Map<String, Integer> blockingCallsInProgress() {
         return blockingCalls.entrySet().stream()
                 .collect(Collectors.toMap(
-                        Map.Entry::getKey, entry -> entry.getValue().inProgress()));
+                        Map.Entry::getKey, entry -> entry.getValue().inProgressCount()));
     }
 
     /** Returns the cause if so many handlers are blocked that other entities have to wait. */
-    public Optional<String> saturation() {
+    public Optional<String> saturationReason() {
         if (!isSaturated) {
             return Optional.empty();
         }
@@ -141,12 +141,12 @@ public final class EntityThreads implements Extension {
         String culprit = threads.stream()
                 .map(ThreadProgress::entity)
                 .filter(Objects::nonNull)
-                .map(entity -> entity.entityType() + " " + BlockingLog.activityOf(entity))
+                .map(entity -> entity.entityType() + " " + BlockingLog.describeActivity(entity))
                 .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()))
                 .entrySet()
                 .stream()
                 .max(Map.Entry.comparingByValue())
-                .map(most -> ", " + most.getValue() + " of them in " + most.getKey())
+                .map(largestGroup -> ", " + largestGroup.getValue() + " of them in " + largestGroup.getKey())
                 .orElse("");
         return Optional.of(threads.size() + " handlers are blocked" + culprit + "; muster.blocking.max-handlers is "
                 + maxBlocked + ", so other entities have to wait");
@@ -158,15 +158,15 @@ public final class EntityThreads implements Extension {
         return threads.size() >= maxBlocked
                 && (pool.hasQueuedTasks()
                         || threads.stream()
-                                        .filter(thread -> !thread.isReplaceable())
+                                        .filter(thread -> !thread.isInManagedBlock())
                                         .count()
                                 >= maxBlocked);
     }
 
-    private void watch() {
+    private void runWatchdog() {
         BlockingDetector detector = new BlockingDetector(thread -> {
             blockedHandlers.increment();
-            log.blocked(thread);
+            log.logBlockedHandler(thread);
         });
         long lastSampleNanos = System.nanoTime();
         long belowLimitNanos = lastSampleNanos;
@@ -175,7 +175,7 @@ public final class EntityThreads implements Extension {
             long nowNanos = System.nanoTime();
             try {
                 blocked = detector.sample(pool.threads(), nowNanos - lastSampleNanos);
-                pool.adapt(blocked);
+                pool.adjustTier(blocked);
             } catch (Throwable thrown) { // Without the watchdog, blocked handlers would stop all entities.
                 LOG.error("Failed to check the entity threads for blocked handlers", thrown);
             }

@@ -21,7 +21,7 @@ final class PoolDispatcher extends MessageDispatcherConfigurator {
                 id,
                 dispatchers.defaultDispatcherConfig().getInt("throughput"),
                 Duration.Zero(),
-                (name, threadFactory) -> () -> new Borrowed(pool),
+                (name, threadFactory) -> () -> new NonClosingExecutor(pool),
                 Duration.create(1, TimeUnit.SECONDS));
     }
 
@@ -31,10 +31,10 @@ final class PoolDispatcher extends MessageDispatcherConfigurator {
     }
 
     /** Pekko shuts an executor down when its last actor has stopped, but the pool still runs entities then. */
-    private static final class Borrowed extends AbstractExecutorService {
+    private static final class NonClosingExecutor extends AbstractExecutorService {
         private final Executor pool;
 
-        Borrowed(Executor pool) {
+        NonClosingExecutor(Executor pool) {
             this.pool = pool;
         }
 

@@ -17,11 +17,11 @@ public final class ThreadProgress {
     final int tier;
 
     /** Odd while a task runs. */
-    private final AtomicInteger task = new AtomicInteger();
+    private final AtomicInteger taskCounter = new AtomicInteger();
 
-    private final AtomicInteger input = new AtomicInteger();
+    private final AtomicInteger inputCounter = new AtomicInteger();
 
-    /** Published by the write to {@link #input}. */
+    /** Published by the write to {@link #inputCounter}. */
     private @Nullable RunningEntity entity;
 
     /** Creates the progress of the calling thread. */
@@ -40,25 +40,26 @@ public final class ThreadProgress {
         ThreadProgress progress = CURRENT.get();
         if (progress != null) {
             progress.entity = entity;
-            increment(progress.input);
+            increment(progress.inputCounter);
         }
     }
 
-    void attach() {
+    void bindToCurrentThread() {
         CURRENT.set(this);
     }
 
     void run(Runnable work) {
-        if (isRunning(task.getPlain())) { // A handler that joins a parallel stream may run other tasks meanwhile.
+        if (isRunning(
+                taskCounter.getPlain())) { // A handler that joins a parallel stream may run other tasks meanwhile.
             runNested(work);
             return;
         }
-        increment(task);
+        increment(taskCounter);
         try {
             work.run();
         } finally {
             entity = null;
-            increment(task);
+            increment(taskCounter);
         }
     }
 
@@ -71,8 +72,8 @@ public final class ThreadProgress {
         }
     }
 
-    int task() {
-        return task.get();
+    int taskCounter() {
+        return taskCounter.get();
     }
 
     static boolean isRunning(int task) {
@@ -81,16 +82,16 @@ public final class ThreadProgress {
 
     /** Returns whether the thread has no work. An idle fork-join worker parks with its pool as the blocker. */
     boolean isIdle() {
-        return !isRunning(task()) && LockSupport.getBlocker(thread) instanceof ForkJoinPool;
+        return !isRunning(taskCounter()) && LockSupport.getBlocker(thread) instanceof ForkJoinPool;
     }
 
     /** Returns whether the thread waits in a way that lets its pool start a spare thread, as in {@code await}. */
-    boolean isReplaceable() {
+    boolean isInManagedBlock() {
         return LockSupport.getBlocker(thread) instanceof ForkJoinPool.ManagedBlocker;
     }
 
-    int input() {
-        return input.get();
+    int inputCounter() {
+        return inputCounter.get();
     }
 
     @Nullable

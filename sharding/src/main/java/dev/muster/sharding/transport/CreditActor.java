@@ -7,20 +7,20 @@ import org.apache.pekko.actor.Props;
 
 /** Hands credit to the outbound streams that it is for. One per node, beside the inbound streams, so that credit never waits behind messages. */
 public final class CreditActor extends AbstractActor {
-    private final Network network;
+    private final StreamTransport transport;
 
-    private CreditActor(Network network) {
-        this.network = network;
+    private CreditActor(StreamTransport transport) {
+        this.transport = transport;
     }
 
-    static ActorRef start(ExtendedActorSystem system, Network network) {
-        Props props =
-                Props.create(CreditActor.class, () -> new CreditActor(network)).withDispatcher(Network.DISPATCHER);
+    static ActorRef start(ExtendedActorSystem system, StreamTransport transport) {
+        Props props = Props.create(CreditActor.class, () -> new CreditActor(transport))
+                .withDispatcher(StreamTransport.DISPATCHER);
         return system.systemActorOf(props, "muster-credit");
     }
 
     @Override
     public Receive createReceive() {
-        return receiveBuilder().match(Credit.class, network::credited).build();
+        return receiveBuilder().match(StreamCredit.class, transport::onCredit).build();
     }
 }

@@ -5,10 +5,10 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,33 +32,33 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
      * After how much credit is returned at once. A return costs as much as a batch, so this is a quarter of {@link OutboundStream#WINDOW}; of its bytes
      * less, as the pieces of a large message use only a part of them.
      */
-    static final Position RETURN_STEP = new Position(64, 256, 64 << 10);
+    static final StreamPosition CREDIT_THRESHOLD = new StreamPosition(64, 256, 64 << 10);
     /** When less than a step is returned. No sender lacks it; with a short delay, each batch of a quiet stream would get a return of its own. */
-    private static final Duration RETURN_DELAY = Duration.ofMillis(250);
+    private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
-    private final Network network;
-    private final Inbound inbound;
-    private final Map<NodeId, Peer> peers = new HashMap<>();
+    private final StreamTransport transport;
+    private final Binding binding;
+    private final Map<NodeId, SenderState> senders = new HashMap<>();
 
     /** Which stream, and who takes what comes through it. */
-    record Inbound(int stream, Incoming incoming) {}
+    record Binding(int stream, TransportHandler handler) {}
 
     /** A node was removed. */
-    record Gone(NodeId node) implements NoSerializationVerificationNeeded {}
+    record NodeRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
     private enum Tick implements NoSerializationVerificationNeeded {
         INSTANCE
     }
 
     /** A node that sends through this stream. */
-    private static final class Peer {
+    private static final class SenderState {
         private final NodeId node;
         private final long session;
-        private final ReceiveWindow returns = new ReceiveWindow(RETURN_STEP, RETURN_DELAY.toNanos());
-        private final Assembly assembly = new Assembly();
+        private final ReceiveWindow window = new ReceiveWindow(CREDIT_THRESHOLD, CREDIT_DELAY.toNanos());
+        private final ChunkAssembler assembler = new ChunkAssembler();
         private ActorRef creditTo;
 
-        Peer(NodeId node, long session, ActorRef creditTo) {
+        SenderState(NodeId node, long session, ActorRef creditTo) {
             this.node = node;
             this.session = session;
             this.creditTo = creditTo;
@@ -66,97 +66,101 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     }
 
     /** Takes the messages of one batch. Answers are handed on together, as what waits for them may take its time. */
-    private final class Unpacking implements ItemFrames.Handler {
+    private final class BatchDispatcher implements StreamItemCodec.Handler {
         private final NodeId from;
-        private final Assembly assembly;
-        private final ReplyTo told;
-        private final List<Item.Reply> replies = new ArrayList<>();
+        private final ChunkAssembler assembler;
+        private final ReplyTo tellReplyTo;
+        private final List<StreamItem.Reply> replies = new ArrayList<>();
 
-        Unpacking(Peer peer) {
-            this.from = peer.node;
-            this.assembly = peer.assembly;
-            this.told = new RemoteTell(network, from, inbound.stream());
+        BatchDispatcher(SenderState senderState) {
+            this.from = senderState.node;
+            this.assembler = senderState.assembler;
+            this.tellReplyTo = new RemoteTell(transport, from, binding.stream());
         }
 
         @Override
-        public void request(int shard, long epoch, Delivery delivery, long ask, long timeoutMillis) {
-            TypeProtocol protocol = network.protocols().find(delivery.entityType());
+        public void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis) {
+            TypeProtocol protocol = transport.protocols().find(delivery.entityType());
             if (protocol == null) {
-                unknownType(delivery, ask);
+                rejectUnknownType(delivery, correlationId);
                 return;
             }
-            ReplyTo replyTo = ask == ItemFrames.TOLD ? told : asked(ask, timeoutMillis, protocol);
-            Delivery answerable = delivery.from(replyTo);
-            handOn(() -> inbound.incoming().request(from, shard, epoch, answerable));
+            ReplyTo replyTo = correlationId == StreamItemCodec.NO_CORRELATION_ID
+                    ? tellReplyTo
+                    : newRemoteAsk(correlationId, timeoutMillis, protocol);
+            RequestDelivery withReplyTo = delivery.withReplyTo(replyTo);
+            dispatchSafely(() -> binding.handler().onRequest(from, shard, epoch, withReplyTo));
         }
 
         @Override
-        public void reply(Item.Reply reply) {
+        public void onReply(StreamItem.Reply reply) {
             replies.add(reply);
         }
 
         @Override
-        public void flushed(Item.Flushed flushed) {
-            handOn(() -> inbound.incoming().flushed(from, inbound.stream(), flushed));
+        public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
+            dispatchSafely(() -> binding.handler().onFlushMarker(from, binding.stream(), flushMarker));
         }
 
         @Override
-        public void returned(Item.Returned returned) {
-            network.answering().execute(() -> inbound.incoming().returned(returned.delivery(), returned.text()));
+        public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
+            transport
+                    .replyExecutor()
+                    .execute(() -> binding.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
         }
 
         @Override
-        public void piece(Piece piece) {
-            Cbor whole = assembly.add(piece);
-            if (whole != null) {
-                ItemFrames.readWhole(whole, this);
+        public void onChunk(MessageChunk chunk) {
+            Cbor message = assembler.addChunk(chunk);
+            if (message != null) {
+                StreamItemCodec.readReassembled(message, this);
             }
         }
 
         @Override
-        public void unknown() {
-            network.tallies().unknownItems.increment();
+        public void onUnknownKind() {
+            transport.counters().unknownItems.increment();
         }
 
-        private ReplyTo asked(long ask, long timeoutMillis, TypeProtocol protocol) {
-            return new RemoteAsk(back(), ask, timeoutMillis, protocol, network.protocols());
+        private ReplyTo newRemoteAsk(long correlationId, long timeoutMillis, TypeProtocol protocol) {
+            return new RemoteAsk(replyStream(), correlationId, timeoutMillis, protocol, transport.protocols());
         }
 
-        private OutboundStream back() {
-            return network.streamsTo(from).get(inbound.stream());
+        private OutboundStream replyStream() {
+            return transport.streamsTo(from).streamAt(binding.stream());
         }
 
-        private void unknownType(Delivery delivery, long ask) {
-            network.tallies().unserializableMessages.increment();
-            if (ask != ItemFrames.TOLD) {
-                String text = network.self().address() + " has no entity type " + delivery.entityType();
-                back().answer(ask, Answer.of(Verdict.UNSERIALIZABLE, text));
+        private void rejectUnknownType(RequestDelivery delivery, long correlationId) {
+            transport.counters().unserializableMessages.increment();
+            if (correlationId != StreamItemCodec.NO_CORRELATION_ID) {
+                String text = transport.self().address() + " has no entity type " + delivery.entityType();
+                replyStream().sendReply(correlationId, EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, text));
             }
         }
 
-        private void handOn(Runnable action) {
+        private void dispatchSafely(Runnable action) {
             try {
                 action.run();
             } catch (RuntimeException failure) {
-                network.tallies().failures.increment();
-                LOG.error("[{}] sent what could not be handed on", from, failure);
+                transport.counters().failures.increment();
+                LOG.error("Failed to dispatch a message from [{}]", from, failure);
             }
         }
 
-        private void answer() {
-            replies.forEach(reply -> inbound.incoming().answered(reply.ask(), reply.answer()));
+        private void dispatchReplies() {
+            replies.forEach(reply -> binding.handler().onReply(reply.correlationId(), reply.answer()));
         }
     }
 
-    private InboundStreamActor(Network network, Inbound inbound) {
-        this.network = network;
-        this.inbound = inbound;
+    private InboundStreamActor(StreamTransport transport, Binding binding) {
+        this.transport = transport;
+        this.binding = binding;
     }
 
-    static ActorRef start(ExtendedActorSystem system, Network network, Inbound inbound) {
-        Props props = Props.create(InboundStreamActor.class, () -> new InboundStreamActor(network, inbound))
-                .withDispatcher(Network.DISPATCHER);
-        return system.systemActorOf(props, nameOf(inbound.stream()));
+    static ActorRef start(ExtendedActorSystem system, StreamTransport transport, Binding binding) {
+        Props props = Props.create(InboundStreamActor.class, () -> new InboundStreamActor(transport, binding))
+                .withDispatcher(StreamTransport.DISPATCHER);
+        return system.systemActorOf(props, nameOf(binding.stream()));
     }
 
     /** Part of the path that other nodes send to, so it must not change. */
@@ -167,93 +171,102 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(Batch.class, this::receive)
-                .match(Gone.class, gone -> forget(gone.node()))
-                .match(Tick.class, tick -> peers.values().forEach(this::giveBack))
+                .match(StreamBatch.class, this::onBatch)
+                .match(NodeRemoved.class, removed -> removeSender(removed.node()))
+                .match(Tick.class, tick -> senders.values().forEach(this::sendCreditIfDue))
                 .build();
     }
 
-    private void receive(Batch batch) {
-        Peer peer = peer(batch);
-        if (peer == null) {
-            network.tallies().strayBatches.increment();
+    private void onBatch(StreamBatch batch) {
+        SenderState senderState = senderStateFor(batch);
+        if (senderState == null) {
+            transport.counters().strayBatches.increment();
             return;
         }
-        long lostBefore = peer.returns.lostMessages();
-        if (!peer.returns.arrived(
-                batch.before(), batch.messages(), batch.items().size(), System.nanoTime())) {
-            network.tallies().repeatedBatches.increment();
+        long lostBefore = senderState.window.lostMessages();
+        if (!senderState.window.onBatch(
+                batch.startPosition(), batch.messageCount(), batch.items().size(), System.nanoTime())) {
+            transport.counters().duplicateBatches.increment();
             return;
         }
-        int incomplete = peer.assembly.size();
-        long lost = peer.returns.lostMessages() - lostBefore;
+        int bufferedBefore = senderState.assembler.bufferedBytes();
+        long lost = senderState.window.lostMessages() - lostBefore;
         if (lost > 0) {
-            network.tallies().lostOnStreams.add(lost);
-            peer.assembly.lost();
+            transport.counters().lostOnStreams.add(lost);
+            senderState.assembler.reset();
         }
-        unpack(batch, peer);
-        network.tallies().incompleteBytes.add(peer.assembly.size() - incomplete);
-        giveBack(peer);
+        dispatchBatch(batch, senderState);
+        transport.counters().incompleteBytes.add(senderState.assembler.bufferedBytes() - bufferedBefore);
+        sendCreditIfDue(senderState);
     }
 
-    private void forget(NodeId node) {
-        Peer gone = peers.remove(node);
-        if (gone != null) {
-            network.tallies().incompleteBytes.add(-gone.assembly.size());
+    private void removeSender(NodeId node) {
+        SenderState removed = senders.remove(node);
+        if (removed != null) {
+            transport.counters().incompleteBytes.add(-removed.assembler.bufferedBytes());
         }
     }
 
-    private void unpack(Batch batch, Peer peer) {
-        Unpacking unpacking = new Unpacking(peer);
+    private void dispatchBatch(StreamBatch batch, SenderState senderState) {
+        BatchDispatcher dispatcher = new BatchDispatcher(senderState);
         try {
-            int count = ItemFrames.read(batch.items(), unpacking);
-            if (count != batch.messages()) {
-                network.tallies().malformedFrames.increment();
+            int count = StreamItemCodec.read(batch.items(), dispatcher);
+            if (count != batch.messageCount()) {
+                transport.counters().malformedFrames.increment();
             }
         } catch (MalformedFrameException malformed) {
-            network.tallies().malformedFrames.increment();
-            LOG.debug("[{}] sent a malformed batch: [{}]", batch.from(), malformed.getMessage());
+            transport.counters().malformedFrames.increment();
+            LOG.debug("Received a malformed batch from [{}]: [{}]", batch.from(), malformed.getMessage());
         }
-        if (!unpacking.replies.isEmpty()) {
-            network.answering().execute(unpacking::answer);
+        if (!dispatcher.replies.isEmpty()) {
+            transport.replyExecutor().execute(dispatcher::dispatchReplies);
         }
     }
 
     /** Who sent a batch; null when it is not for this run of this node, or from one that was removed, or of an older session. */
-    private @Nullable Peer peer(Batch batch) {
-        if (batch.toUid() != network.self().uid() || batch.stream() != inbound.stream()) {
+    private @Nullable SenderState senderStateFor(StreamBatch batch) {
+        if (batch.toUid() != transport.self().uid() || batch.stream() != binding.stream()) {
             return null;
         }
-        Peer known = peers.get(batch.from());
-        if (network.isClosed(batch.from())) {
-            forget(batch.from());
+        SenderState state = senders.get(batch.from());
+        if (transport.isRemoved(batch.from())) {
+            removeSender(batch.from());
             return null;
         }
-        if (known == null || known.session < batch.session()) {
-            if (known == null && peers.size() >= Network.MOST_NODES) {
-                List.copyOf(peers.keySet()).stream().filter(network::isClosed).forEach(this::forget);
-                if (peers.size() >= Network.MOST_NODES) {
+        if (state == null || state.session < batch.session()) {
+            if (state == null && senders.size() >= StreamTransport.MAX_NODES) {
+                List.copyOf(senders.keySet()).stream()
+                        .filter(transport::isRemoved)
+                        .forEach(this::removeSender);
+                if (senders.size() >= StreamTransport.MAX_NODES) {
                     return null;
                 }
             }
-            forget(batch.from());
-            known = new Peer(batch.from(), batch.session(), getSender());
-            peers.put(batch.from(), known);
+            removeSender(batch.from());
+            state = new SenderState(batch.from(), batch.session(), getSender());
+            senders.put(batch.from(), state);
         }
-        if (known.session > batch.session()) {
+        if (state.session > batch.session()) {
             return null;
         }
-        known.creditTo = getSender();
-        return known;
+        state.creditTo = getSender();
+        return state;
     }
 
-    private void giveBack(Peer peer) {
-        peer.returns
-                .due(System.nanoTime())
-                .ifPresent(taken -> peer.creditTo.tell(
-                        new Credit(network.self(), peer.node.uid(), inbound.stream(), peer.session, taken), getSelf()));
-        if (peer.returns.isOwing() && !getTimers().isTimerActive(Tick.INSTANCE)) {
-            getTimers().startSingleTimer(Tick.INSTANCE, Tick.INSTANCE, RETURN_DELAY);
+    private void sendCreditIfDue(SenderState senderState) {
+        senderState
+                .window
+                .pollCredit(System.nanoTime())
+                .ifPresent(acknowledged -> senderState.creditTo.tell(
+                        new StreamCredit(
+                                transport.self(),
+                                senderState.node.uid(),
+                                binding.stream(),
+                                senderState.session,
+                                acknowledged),
+                        getSelf()));
+        if (senderState.window.hasPendingCredit() && !getTimers().isTimerActive(Tick.INSTANCE)) {
+            getTimers().startSingleTimer(Tick.INSTANCE, Tick.INSTANCE, CREDIT_DELAY);
         }
     }
 }

@@ -4,8 +4,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -23,80 +23,80 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboundStream implements Runnable {
     /** How many requests may wait, and how many answers. */
-    public static final int MOST_WAITING = 10_000;
+    public static final int MAX_QUEUED = 10_000;
     /** No further request is taken when those that wait have so many bytes. Only large ones count, as the others have little. */
-    static final long MOST_WAITING_BYTES = 64 << 20;
+    static final long MAX_QUEUED_BYTES = 64 << 20;
     /** How much may be under way to the receiver. Of four streams, the batches fit the queue of Artery, which drops what does not. */
-    static final Position WINDOW = new Position(256, 1024, 1 << 20);
+    static final StreamPosition WINDOW = new StreamPosition(256, 1024, 1 << 20);
     /** How many messages one batch may have. */
-    static final int MOST_IN_BATCH = 64;
+    static final int MAX_BATCH_MESSAGES = 64;
     /** How many bytes one batch may have, unless its only message has more and the receiver takes no pieces. */
-    static final int LARGEST_BATCH = 32 << 10;
+    static final int MAX_BATCH_BYTES = 32 << 10;
     /** How much may be under way when another piece follows, unless others wait: so a small message that comes next finds the way almost free. */
-    private static final int MOST_BEFORE_PIECE = 256 << 10;
+    private static final int MAX_IN_FLIGHT_BYTES_BEFORE_CHUNK = 256 << 10;
 
-    private static final Duration PROBE_PATIENCE = Duration.ofSeconds(1);
-    private static final int MOST_BATCHES_PER_RUN = 16;
+    private static final Duration CREDIT_PROBE_INTERVAL = Duration.ofSeconds(1);
+    private static final int MAX_BATCHES_PER_RUN = 16;
 
-    private final Network network;
-    private final End end;
+    private final StreamTransport transport;
+    private final Destination destination;
     private final ActorRef inboundStream;
-    private final Receiver receiver;
-    private final Queue<Item> queue = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final RemoteReceiver receiver;
+    private final Queue<StreamItem> queue = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger queuedCount = new AtomicInteger();
     /** How many bytes the requests have that wait. */
-    private final AtomicLong waitingBytes = new AtomicLong();
+    private final AtomicLong queuedBytes = new AtomicLong();
     /** How many of the messages in the queue are answers, or requests that are given back. */
-    private final AtomicInteger answers = new AtomicInteger();
+    private final AtomicInteger queuedReplies = new AtomicInteger();
 
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile boolean isClosed;
 
-    private volatile Blocked blocked = Blocked.NOTHING;
+    private volatile BlockedOn blockedOn = BlockedOn.NONE;
     /** Behind what was sent last. */
-    private volatile Position sent = Position.START;
+    private volatile StreamPosition sent = StreamPosition.START;
     /** What the receiver has taken, as it said last. */
-    private volatile Position taken = Position.START;
+    private volatile StreamPosition acknowledged = StreamPosition.START;
     /** It is time to ask what the receiver has taken. */
-    private volatile boolean isTick;
+    private volatile boolean isProbeCheckDue;
 
     /** The task's. */
-    private final SendWindow window = new SendWindow(WINDOW, PROBE_PATIENCE.toNanos());
+    private final SendWindow window = new SendWindow(WINDOW, CREDIT_PROBE_INTERVAL.toNanos());
     /** The task's. */
-    private final SendOrder order;
+    private final SendSequencer sequencer;
     /** The task's: the message that is next, if it has been taken from the queue already. */
-    private @Nullable Next next;
+    private @Nullable EncodedItem nextItem;
     /** The task's: the large message that is on its way in pieces. */
-    private @Nullable Next large;
+    private @Nullable EncodedItem largeItem;
     /** The task's: where the next piece of it begins. */
-    private int largeFrom;
+    private int largeItemOffset;
     /** The task's: the batch before has a piece. */
-    private boolean hadPiece;
+    private boolean lastBatchHadChunk;
     /** The task's: those who asked the node have learned that it was removed. */
-    private boolean isLost;
+    private boolean isRemovalReported;
 
     /** What has no credit, and waits for it. */
-    private enum Blocked {
-        NOTHING,
+    private enum BlockedOn {
+        NONE,
         /** A piece of a large message; others may go. */
-        LARGE,
+        CHUNKS,
         ALL
     }
 
     /** Where a stream leads: which of those to a node, and which use of it. */
-    record End(NodeId node, int stream, long session) {}
+    record Destination(NodeId node, int stream, long session) {}
 
-    private record Next(Item item, Cbor frame) {}
+    private record EncodedItem(StreamItem item, Cbor frame) {}
 
-    OutboundStream(Network network, End end) {
-        this.network = network;
-        this.end = end;
-        this.inboundStream = network.inboundStreamOf(end.node(), end.stream());
-        this.receiver = new Receiver(network, end.node());
-        this.order = new SendOrder(receiver::wantsPieces);
+    OutboundStream(StreamTransport transport, Destination destination) {
+        this.transport = transport;
+        this.destination = destination;
+        this.inboundStream = transport.inboundStreamOf(destination.node(), destination.stream());
+        this.receiver = new RemoteReceiver(transport, destination.node());
+        this.sequencer = new SendSequencer(receiver::needsChunking);
     }
 
-    Receiver receiver() {
+    RemoteReceiver receiver() {
         return receiver;
     }
 
@@ -105,63 +105,63 @@ public final class OutboundStream implements Runnable {
      *
      * @throws UnserializableMessage when it was told, so that nobody waits for an answer, and the node does not take one that is so large
      */
-    boolean request(Item.Request request) {
-        if (request.delivery().replyTo().isTold()) {
-            receiver.requireFit(request);
+    boolean offerRequest(StreamItem.Request request) {
+        if (request.delivery().replyTo().isOneWay()) {
+            receiver.requireWithinSizeLimit(request);
         }
-        if (waiting.get() - answers.get() >= MOST_WAITING || waitingBytes.get() >= MOST_WAITING_BYTES) {
-            network.tallies().fullStreams.increment();
+        if (queuedCount.get() - queuedReplies.get() >= MAX_QUEUED || queuedBytes.get() >= MAX_QUEUED_BYTES) {
+            transport.counters().streamOverflows.increment();
             return false;
         }
-        add(request);
+        enqueue(request);
         return true;
     }
 
     /** Takes an answer; drops it when too many wait already. */
-    public void answer(long ask, Answer answer) {
-        if (answers.get() >= MOST_WAITING) {
-            network.tallies().unsentAnswers.increment();
+    public void sendReply(long correlationId, EncodedReply answer) {
+        if (queuedReplies.get() >= MAX_QUEUED) {
+            transport.counters().unsentReplies.increment();
             return;
         }
-        answers.incrementAndGet();
-        add(new Item.Reply(ask, answer));
+        queuedReplies.incrementAndGet();
+        enqueue(new StreamItem.Reply(correlationId, answer));
     }
 
     /** Takes a request that the node had told, to give it back; drops it when too many answers wait already. */
-    void giveBack(Delivery told, String text) {
-        if (answers.get() >= MOST_WAITING) {
-            network.tallies().undelivered.increment();
+    void returnTell(RequestDelivery tell, String reason) {
+        if (queuedReplies.get() >= MAX_QUEUED) {
+            transport.counters().undeliveredRequests.increment();
             return;
         }
-        answers.incrementAndGet();
-        add(new Item.Returned(told, text));
+        queuedReplies.incrementAndGet();
+        enqueue(new StreamItem.ReturnedTell(tell, reason));
     }
 
     /** Takes an item however many wait. For what is bounded elsewhere: requests that were held until their owner was known, and flushes. */
-    void add(Item item) {
-        waiting.incrementAndGet();
-        count(item, 1);
+    void enqueue(StreamItem item) {
+        queuedCount.incrementAndGet();
+        adjustQueuedBytes(item, 1);
         queue.add(item);
-        if (blocked != Blocked.ALL || isClosed) {
+        if (blockedOn != BlockedOn.ALL || isClosed) {
             schedule();
         }
     }
 
     /** The receiver has taken everything up to a position. One thread at a time. */
-    void credited(long session, Position position) {
-        if (session != end.session() || !position.isWithin(sent)) {
-            network.tallies().strayBatches.increment();
-        } else if (taken.isWithin(position)) {
-            taken = position;
-            blocked = Blocked.NOTHING;
+    void onCredit(long session, StreamPosition position) {
+        if (session != destination.session() || !position.isAtMost(sent)) {
+            transport.counters().strayBatches.increment();
+        } else if (acknowledged.isAtMost(position)) {
+            acknowledged = position;
+            blockedOn = BlockedOn.NONE;
             schedule();
         }
     }
 
     /** Time has passed. */
     void tick(long nowNanos) {
-        if (blocked != Blocked.NOTHING) {
-            isTick = true;
+        if (blockedOn != BlockedOn.NONE) {
+            isProbeCheckDue = true;
             schedule();
         }
     }
@@ -173,8 +173,8 @@ public final class OutboundStream implements Runnable {
     }
 
     /** How many messages wait. */
-    public int waiting() {
-        return waiting.get();
+    public int queuedCount() {
+        return queuedCount.get();
     }
 
     @Override
@@ -183,210 +183,221 @@ public final class OutboundStream implements Runnable {
             drain();
         } finally {
             isScheduled.set(false);
-            if (canGoOn()) {
+            if (hasSendableWork()) {
                 schedule();
             }
         }
     }
 
-    private boolean canGoOn() {
-        if (isClosed || blocked == Blocked.NOTHING) {
-            return waiting.get() > 0;
+    private boolean hasSendableWork() {
+        if (isClosed || blockedOn == BlockedOn.NONE) {
+            return queuedCount.get() > 0;
         }
-        return blocked == Blocked.LARGE && !queue.isEmpty();
+        return blockedOn == BlockedOn.CHUNKS && !queue.isEmpty();
     }
 
     private void schedule() {
         if (!isScheduled.get() && isScheduled.compareAndSet(false, true)) {
-            network.executor().execute(this);
+            transport.executor().execute(this);
         }
     }
 
     private void drain() {
-        boolean canGoOn = true;
-        blocked = Blocked.NOTHING;
-        for (int run = 0; canGoOn && run < MOST_BATCHES_PER_RUN; run++) {
+        boolean canContinue = true;
+        blockedOn = BlockedOn.NONE;
+        for (int run = 0; canContinue && run < MAX_BATCHES_PER_RUN; run++) {
             if (isClosed) {
                 dropAll();
                 return;
             }
-            Position known = taken;
-            window.returned(known);
-            canGoOn = sendBatch() || hasFoundLarge() || ((next != null || large != null) && !isBlocked(known));
+            StreamPosition lastAcknowledged = acknowledged;
+            window.onCredit(lastAcknowledged);
+            canContinue = sendBatch()
+                    || hasUnstartedLargeItem()
+                    || ((nextItem != null || largeItem != null) && !blockAndProbeIfDue(lastAcknowledged));
         }
     }
 
     /** Sends one batch; false when there is nothing to send, or no credit. */
     private boolean sendBatch() {
-        FrameWriter items = new FrameWriter(ItemFrames.VERSION);
-        boolean hasLeftNoRoom = hadPiece && next != null; // then the message has this batch for itself and others
-        int pieces = !hasLeftNoRoom && addPiece(items) ? 1 : 0;
-        int messages = pieces;
-        while (messages < MOST_IN_BATCH) {
-            Next candidate = next();
-            int size = candidate == null ? 0 : items.size() + ItemFrames.sizeIn(candidate.frame());
-            boolean isFull = messages > 0 && size > LARGEST_BATCH;
-            if (candidate == null || isFull || !window.admits(messages + 1, size)) {
+        FrameWriter items = new FrameWriter(StreamItemCodec.VERSION);
+        boolean skipChunk =
+                lastBatchHadChunk && nextItem != null; // then the message has this batch for itself and others
+        int chunkCount = !skipChunk && tryAddChunk(items) ? 1 : 0;
+        int messages = chunkCount;
+        while (messages < MAX_BATCH_MESSAGES) {
+            EncodedItem candidate = peekNextItem();
+            int size = candidate == null ? 0 : items.size() + StreamItemCodec.maxSizeInBatch(candidate.frame());
+            boolean isFull = messages > 0 && size > MAX_BATCH_BYTES;
+            if (candidate == null || isFull || !window.hasCreditFor(messages + 1, size)) {
                 break;
             }
-            items.bytes(candidate.frame().bytes());
+            items.writeBytes(candidate.frame().bytes());
             markSent(candidate.item());
-            next = null;
+            nextItem = null;
             messages++;
         }
         if (messages == 0) {
             return false;
         }
-        hadPiece = pieces > 0;
+        lastBatchHadChunk = chunkCount > 0;
         Cbor frame = new Cbor(items.toBytes());
-        Position before = window.send(messages, frame.size());
+        StreamPosition startPosition = window.recordSent(messages, frame.size());
         sent = window.sent();
-        send(before, messages, frame);
-        waiting.addAndGet(pieces - messages);
+        transmit(startPosition, messages, frame);
+        queuedCount.addAndGet(chunkCount - messages);
         return true;
     }
 
     /** Adds a piece of a large message: one to a batch, so that neither it nor the others have to wait for long. */
-    private boolean addPiece(FrameWriter items) {
-        Next whole = large();
-        if (whole == null) {
+    private boolean tryAddChunk(FrameWriter items) {
+        EncodedItem message = peekLargeItem();
+        if (message == null) {
             return false;
         }
-        boolean isAlone = next == null && queue.isEmpty();
-        if (!window.admits(1, LARGEST_BATCH) || (isAlone && window.underWay().bytes() > MOST_BEFORE_PIECE)) {
+        boolean isAlone = nextItem == null && queue.isEmpty();
+        if (!window.hasCreditFor(1, MAX_BATCH_BYTES)
+                || (isAlone && window.inFlight().bytes() > MAX_IN_FLIGHT_BYTES_BEFORE_CHUNK)) {
             return false;
         }
-        Piece piece = Piece.of(whole.frame(), largeFrom);
-        items.bytes(ItemFrames.write(piece).bytes());
-        largeFrom = piece.end();
-        if (piece.isLast()) {
-            markSent(whole.item());
-            waiting.decrementAndGet();
-            largeHasLeft();
+        MessageChunk chunk = MessageChunk.of(message.frame(), largeItemOffset);
+        items.writeBytes(StreamItemCodec.write(chunk).bytes());
+        largeItemOffset = chunk.endOffset();
+        if (chunk.isLast()) {
+            markSent(message.item());
+            queuedCount.decrementAndGet();
+            finishLargeItem();
         }
         return true;
     }
 
     /** The large message whose pieces are next; null when none waits. */
-    private @Nullable Next large() {
-        while (large == null) {
-            Item item = order.large();
+    private @Nullable EncodedItem peekLargeItem() {
+        while (largeItem == null) {
+            StreamItem item = sequencer.peekLarge();
             if (item == null) {
                 return null;
             }
-            large = encoded(item);
-            if (large == null) {
-                largeHasLeft();
+            largeItem = encodeOrReject(item);
+            if (largeItem == null) {
+                finishLargeItem();
             }
         }
-        return large;
+        return largeItem;
     }
 
     /** Whether a large message has come to light of which no piece could be sent yet. */
-    private boolean hasFoundLarge() {
-        return large == null && order.large() != null;
+    private boolean hasUnstartedLargeItem() {
+        return largeItem == null && sequencer.peekLarge() != null;
     }
 
-    private void largeHasLeft() {
-        large = null;
-        largeFrom = 0;
-        order.largeHasLeft();
+    private void finishLargeItem() {
+        largeItem = null;
+        largeItemOffset = 0;
+        sequencer.finishLarge();
     }
 
-    /** Whether no credit came after {@code known}; asks for it when that has been so for long. */
-    private boolean isBlocked(Position known) {
-        window.blocked(System.nanoTime());
-        blocked = next == null ? Blocked.LARGE : Blocked.ALL;
-        if (!taken.equals(known)) {
-            blocked = Blocked.NOTHING;
-        } else if (isTick) {
-            isTick = false;
-            if (window.probe(System.nanoTime())) {
-                network.tallies().creditProbes.increment();
-                send(window.sent(), 0, ItemFrames.NO_ITEMS);
+    /** Whether no credit came after {@code lastAcknowledged}; asks for it when that has been so for long. */
+    private boolean blockAndProbeIfDue(StreamPosition lastAcknowledged) {
+        window.markBlocked(System.nanoTime());
+        blockedOn = nextItem == null ? BlockedOn.CHUNKS : BlockedOn.ALL;
+        if (!acknowledged.equals(lastAcknowledged)) {
+            blockedOn = BlockedOn.NONE;
+        } else if (isProbeCheckDue) {
+            isProbeCheckDue = false;
+            if (window.tryStartProbe(System.nanoTime())) {
+                transport.counters().creditProbes.increment();
+                transmit(window.sent(), 0, StreamItemCodec.NO_ITEMS);
             }
         }
-        return blocked != Blocked.NOTHING;
+        return blockedOn != BlockedOn.NONE;
     }
 
-    private void send(Position before, int messages, Cbor items) {
+    private void transmit(StreamPosition startPosition, int messages, Cbor items) {
         inboundStream.tell(
-                new Batch(network.self(), end.node().uid(), end.stream(), end.session(), before, messages, items),
-                network.creditActor());
+                new StreamBatch(
+                        transport.self(),
+                        destination.node().uid(),
+                        destination.stream(),
+                        destination.session(),
+                        startPosition,
+                        messages,
+                        items),
+                transport.creditActor());
     }
 
     /** The message that is next; null when none waits. */
-    private @Nullable Next next() {
-        while (next == null) {
-            Item item = order.next(this::poll);
+    private @Nullable EncodedItem peekNextItem() {
+        while (nextItem == null) {
+            StreamItem item = sequencer.pollSmall(this::poll);
             if (item == null) {
                 return null;
             }
-            next = encoded(item);
+            nextItem = encodeOrReject(item);
         }
-        return next;
+        return nextItem;
     }
 
     /** A message as it travels; null when it cannot, which whoever asked has learned then. */
-    private @Nullable Next encoded(Item item) {
+    private @Nullable EncodedItem encodeOrReject(StreamItem item) {
         try {
-            if (item instanceof Item.Request request && !receiver.takes(request)) {
-                leaves(item);
-                receiver.sendBack(request.delivery());
+            if (item instanceof StreamItem.Request request && !receiver.accepts(request)) {
+                untrackUnsent(item);
+                receiver.retryUnsupported(request.delivery());
                 return null;
             }
-            return new Next(item, ItemFrames.write(item, network.protocols()));
+            return new EncodedItem(item, StreamItemCodec.write(item, transport.protocols()));
         } catch (UnserializableMessage unserializable) {
-            leaves(item);
-            receiver.refuse(item, String.valueOf(unserializable.getMessage()));
+            untrackUnsent(item);
+            receiver.rejectUnserializable(item, String.valueOf(unserializable.getMessage()));
             return null;
         }
     }
 
-    private @Nullable Item poll() {
-        Item item = queue.poll();
-        if (item instanceof Item.Reply || item instanceof Item.Returned) {
-            answers.decrementAndGet();
+    private @Nullable StreamItem poll() {
+        StreamItem item = queue.poll();
+        if (item instanceof StreamItem.Reply || item instanceof StreamItem.ReturnedTell) {
+            queuedReplies.decrementAndGet();
         }
         return item;
     }
 
     /** A message does not wait any more, though it was not sent. */
-    private void leaves(Item item) {
-        waiting.decrementAndGet();
-        count(item, -1);
+    private void untrackUnsent(StreamItem item) {
+        queuedCount.decrementAndGet();
+        adjustQueuedBytes(item, -1);
     }
 
-    private void count(Item item, int sign) {
-        if (item instanceof Item.Request && item.size() > 0) {
-            waitingBytes.addAndGet((long) sign * item.size());
+    private void adjustQueuedBytes(StreamItem item, int sign) {
+        if (item instanceof StreamItem.Request && item.payloadBytes() > 0) {
+            queuedBytes.addAndGet((long) sign * item.payloadBytes());
         }
     }
 
-    private void markSent(Item item) {
-        count(item, -1);
-        if (item instanceof Item.Request request) {
-            request.delivery().replyTo().isSentTo(end.node());
+    private void markSent(StreamItem item) {
+        adjustQueuedBytes(item, -1);
+        if (item instanceof StreamItem.Request request) {
+            request.delivery().replyTo().markSentTo(destination.node());
         }
     }
 
     private void dropAll() {
-        if (next != null) {
-            drop(next.item());
-            next = null;
+        if (nextItem != null) {
+            drop(nextItem.item());
+            nextItem = null;
         }
-        for (Item item = order.any(this::poll); item != null; item = order.any(this::poll)) {
+        for (StreamItem item = sequencer.pollAny(this::poll); item != null; item = sequencer.pollAny(this::poll)) {
             drop(item);
         }
-        large = null;
-        if (!isLost) {
-            isLost = true;
-            network.incoming().lost(end.node());
+        largeItem = null;
+        if (!isRemovalReported) {
+            isRemovalReported = true;
+            transport.handler().onNodeRemoved(destination.node());
         }
     }
 
-    private void drop(Item item) {
-        leaves(item);
-        receiver.wasRemovedBefore(item);
+    private void drop(StreamItem item) {
+        untrackUnsent(item);
+        receiver.failUnsent(item);
     }
 }

@@ -11,63 +11,64 @@ import java.util.Optional;
  */
 @Pure
 public final class ReceiveWindow {
-    private final Position step;
+    private final StreamPosition creditThreshold;
     private final long delayNanos;
-    private Position reached = Position.START;
-    private Position returned = Position.START;
-    private boolean isAsked;
-    private boolean isOwing;
-    private long owingSinceNanos;
+    private StreamPosition received = StreamPosition.START;
+    private StreamPosition acknowledged = StreamPosition.START;
+    private boolean isProbed;
+    private boolean hasPendingCredit;
+    private long pendingSinceNanos;
     private long lostMessages;
 
     /**
      * For a stream of which nothing has arrived.
      *
-     * @param step how much of it makes a return due at once
+     * @param creditThreshold how much of it makes a return due at once
      * @param delayNanos how long less than that may wait for more
      */
-    public ReceiveWindow(Position step, long delayNanos) {
-        this.step = step;
+    public ReceiveWindow(StreamPosition creditThreshold, long delayNanos) {
+        this.creditThreshold = creditThreshold;
         this.delayNanos = delayNanos;
     }
 
     /**
      * A batch has arrived.
      *
-     * @param before where it begins
+     * @param startPosition where it begins
      * @param messages how many messages it has; none when the sender asks what has been taken
      * @return whether its messages are to be taken; those of a batch that came before are not
      */
-    public boolean arrived(Position before, int messages, int bytes, long nowNanos) {
-        if (!reached.isWithin(before)) {
+    public boolean onBatch(StreamPosition startPosition, int messages, int bytes, long nowNanos) {
+        if (!received.isAtMost(startPosition)) {
             return false;
         }
-        lostMessages += before.messages() - reached.messages();
-        reached = messages == 0 ? before : before.plus(messages, bytes);
-        isAsked |= messages == 0;
-        if (!isOwing) {
-            isOwing = true;
-            owingSinceNanos = nowNanos;
+        lostMessages += startPosition.messages() - received.messages();
+        received = messages == 0 ? startPosition : startPosition.plusBatch(messages, bytes);
+        isProbed |= messages == 0;
+        if (!hasPendingCredit) {
+            hasPendingCredit = true;
+            pendingSinceNanos = nowNanos;
         }
         return true;
     }
 
     /** What to tell the sender now: up to where everything has been taken. None when there is nothing new, or it may wait. */
-    public Optional<Position> due(long nowNanos) {
-        boolean isEnough = reached.minus(returned).reachesAnyOf(step);
-        boolean isDue = isAsked || (isOwing && (isEnough || nowNanos - owingSinceNanos >= delayNanos));
+    public Optional<StreamPosition> pollCredit(long nowNanos) {
+        boolean isThresholdReached = received.minus(acknowledged).reachesAnyLimitOf(creditThreshold);
+        boolean isDue =
+                isProbed || (hasPendingCredit && (isThresholdReached || nowNanos - pendingSinceNanos >= delayNanos));
         if (!isDue) {
             return Optional.empty();
         }
-        returned = reached;
-        isOwing = false;
-        isAsked = false;
-        return Optional.of(reached);
+        acknowledged = received;
+        hasPendingCredit = false;
+        isProbed = false;
+        return Optional.of(received);
     }
 
     /** Whether a return will be due after a while, if it is not due now. */
-    public boolean isOwing() {
-        return isOwing;
+    public boolean hasPendingCredit() {
+        return hasPendingCredit;
     }
 
     /** How many messages the network has lost so far. */

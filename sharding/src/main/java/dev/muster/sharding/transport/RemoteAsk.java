@@ -1,47 +1,54 @@
 package dev.muster.sharding.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.codec.Protocols;
+import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.RequestDelivery;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** An ask of another node; the answer goes into a stream to it. Thread safe. */
 public final class RemoteAsk implements ReplyTo {
-    private final OutboundStream back;
-    private final long number;
+    private final OutboundStream replyStream;
+    private final long correlationId;
     private final long timeoutMillis;
     private final long arrivedNanos = System.nanoTime();
     private final TypeProtocol protocol;
-    private final Protocols protocols;
+    private final ProtocolRegistry protocols;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
     /**
-     * An ask of the node at the end of the stream {@code back}, which has that number there.
+     * An ask of the node at the end of the stream {@code replyStream}, which has that number there.
      *
      * @param timeoutMillis how much longer the caller was going to wait when the request left; negative if unknown
      */
-    public RemoteAsk(OutboundStream back, long number, long timeoutMillis, TypeProtocol protocol, Protocols protocols) {
+    public RemoteAsk(
+            OutboundStream replyStream,
+            long correlationId,
+            long timeoutMillis,
+            TypeProtocol protocol,
+            ProtocolRegistry protocols) {
         this.timeoutMillis = timeoutMillis;
-        this.back = back;
-        this.number = number;
+        this.replyStream = replyStream;
+        this.correlationId = correlationId;
         this.protocol = protocol;
         this.protocols = protocols;
     }
 
     @Override
-    public long number() {
-        throw new AssertionError("the ask of " + back.receiver().node() + " in a stream to another node");
+    public long correlationId() {
+        throw new AssertionError(
+                "An ask from " + replyStream.receiver().node() + " must not be forwarded to another node");
     }
 
     @Override
-    public void isSentTo(NodeId node) {
-        throw new AssertionError("the ask of " + back.receiver().node() + " is sent on to " + node);
+    public void markSentTo(NodeId node) {
+        throw new AssertionError(
+                "An ask from " + replyStream.receiver().node() + " must not be forwarded, but was sent to " + node);
     }
 
     @Override
@@ -51,42 +58,44 @@ public final class RemoteAsk implements ReplyTo {
     }
 
     @Override
-    public boolean isGivenUp() {
+    public boolean isFinished() {
         return isAnswered.get();
     }
 
     @Override
-    public void notYet(Delivery asked, String text) {
-        if (back.receiver().knowsNotYet()) {
-            fail(Verdict.NOT_YET, text);
+    public void requestRetry(RequestDelivery delivery, String reason) {
+        if (replyStream.receiver().supportsNotYetStatus()) {
+            fail(ReplyStatus.NOT_YET, reason);
         } else {
-            fail(Verdict.NOT_OWNER, text + "; nothing was done");
+            fail(ReplyStatus.NOT_OWNER, reason + "; nothing was done");
         }
     }
 
     @Override
-    public boolean isTold() {
+    public boolean isOneWay() {
         return false;
     }
 
     @Override
     public void reply(Class<?> request, @Nullable Object value) {
         if (isAnswered.compareAndSet(false, true)) {
-            back.answer(number, Answer.reply(protocols, protocol, request, value, back.receiver()::limit));
+            replyStream.sendReply(
+                    correlationId,
+                    EncodedReply.encode(protocols, protocol, request, value, replyStream.receiver()::messageLimit));
         }
     }
 
     @Override
-    public void answer(Answer answer) {
+    public void replyEncoded(EncodedReply answer) {
         if (isAnswered.compareAndSet(false, true)) {
-            back.answer(number, answer);
+            replyStream.sendReply(correlationId, answer);
         }
     }
 
     @Override
-    public void fail(Verdict verdict, String text) {
+    public void fail(ReplyStatus status, String reason) {
         if (isAnswered.compareAndSet(false, true)) {
-            back.answer(number, Answer.of(verdict, text));
+            replyStream.sendReply(correlationId, EncodedReply.failure(status, reason));
         }
     }
 }

@@ -8,16 +8,16 @@ import dev.muster.membership.wire.Pure;
  *
  * <p>The receiver returns credit as the position up to which it has taken everything. A return can therefore be repeated,
  * overtaken by a later one, or lost before a later one, and never counts twice. When the last one is lost, or the last batch
- * was, a sender without credit would wait for ever: it is told by {@link #probe} to ask.
+ * was, a sender without credit would wait for ever: it is told by {@link #tryStartProbe} to ask.
  *
  * <p>Not thread safe: an outbound stream owns it.
  */
 @Pure
 public final class SendWindow {
-    private final Position limit;
-    private final long patienceNanos;
-    private Position sent = Position.START;
-    private Position taken = Position.START;
+    private final StreamPosition limit;
+    private final long probeIntervalNanos;
+    private StreamPosition sent = StreamPosition.START;
+    private StreamPosition acknowledged = StreamPosition.START;
     private boolean isBlocked;
     private long blockedAtNanos;
 
@@ -25,41 +25,41 @@ public final class SendWindow {
      * For a stream of which nothing has been sent.
      *
      * @param limit how much may be under way
-     * @param patienceNanos how long a sender without credit waits before it asks for it
+     * @param probeIntervalNanos how long a sender without credit waits before it asks for it
      */
-    public SendWindow(Position limit, long patienceNanos) {
+    public SendWindow(StreamPosition limit, long probeIntervalNanos) {
         this.limit = limit;
-        this.patienceNanos = patienceNanos;
+        this.probeIntervalNanos = probeIntervalNanos;
     }
 
     /** Whether one more batch of that size may be sent now. */
-    public boolean admits(int messages, int bytes) {
-        Position underWay = underWay();
-        boolean isAlone = underWay.equals(Position.START) && messages == 1;
-        return isAlone || underWay.plus(messages, bytes).isWithin(limit);
+    public boolean hasCreditFor(int messages, int bytes) {
+        StreamPosition inFlight = inFlight();
+        boolean isAlone = inFlight.equals(StreamPosition.START) && messages == 1;
+        return isAlone || inFlight.plusBatch(messages, bytes).isAtMost(limit);
     }
 
-    /** Sends a batch, which {@link #admits} must have admitted; returns the position in front of it. */
-    public Position send(int messages, int bytes) {
-        if (!admits(messages, bytes)) {
-            throw new AssertionError("no credit for " + messages + " messages, " + bytes + " bytes: sent " + sent
-                    + ", taken " + taken + ", limit " + limit);
+    /** Sends a batch, which {@link #hasCreditFor} must have admitted; returns the position in front of it. */
+    public StreamPosition recordSent(int messages, int bytes) {
+        if (!hasCreditFor(messages, bytes)) {
+            throw new AssertionError("No credit for " + messages + " messages, " + bytes + " bytes: sent " + sent
+                    + ", acknowledged " + acknowledged + ", limit " + limit);
         }
-        Position before = sent;
-        sent = sent.plus(messages, bytes);
-        return before;
+        StreamPosition startPosition = sent;
+        sent = sent.plusBatch(messages, bytes);
+        return startPosition;
     }
 
     /** The receiver has taken everything up to {@code position}; what lies behind an earlier return, or was never sent, is ignored. */
-    public void returned(Position position) {
-        if (taken.isWithin(position) && position.isWithin(sent) && !position.equals(taken)) {
-            taken = position;
+    public void onCredit(StreamPosition position) {
+        if (acknowledged.isAtMost(position) && position.isAtMost(sent) && !position.equals(acknowledged)) {
+            acknowledged = position;
             isBlocked = false;
         }
     }
 
     /** There is something to send and no credit for it. */
-    public void blocked(long nowNanos) {
+    public void markBlocked(long nowNanos) {
         if (!isBlocked) {
             isBlocked = true;
             blockedAtNanos = nowNanos;
@@ -67,8 +67,8 @@ public final class SendWindow {
     }
 
     /** Whether it is time to ask the receiver what it has taken; true once per patience while no credit comes. */
-    public boolean probe(long nowNanos) {
-        if (!isBlocked || nowNanos - blockedAtNanos < patienceNanos) {
+    public boolean tryStartProbe(long nowNanos) {
+        if (!isBlocked || nowNanos - blockedAtNanos < probeIntervalNanos) {
             return false;
         }
         blockedAtNanos = nowNanos;
@@ -76,12 +76,12 @@ public final class SendWindow {
     }
 
     /** Behind everything that has been sent. */
-    public Position sent() {
+    public StreamPosition sent() {
         return sent;
     }
 
     /** What has been sent and not been taken. */
-    public Position underWay() {
-        return sent.minus(taken);
+    public StreamPosition inFlight() {
+        return sent.minus(acknowledged);
     }
 }

@@ -1,34 +1,36 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.WorkflowAction;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.saga.Awaited;
+import dev.muster.sharding.saga.AwaitedInput;
 import java.time.Duration;
 import java.util.function.Consumer;
 
 /** The action that a step function returned. Users see it as a {@link WorkflowAction}. */
 public sealed interface StepAction {
     /** Returns what the workflow waits for once it has started this action. */
-    default Awaited awaited() {
+    default AwaitedInput awaitedInput() {
         if (this instanceof Ask) {
-            return Awaited.ANSWER;
+            return AwaitedInput.ANSWER;
         }
-        return this instanceof Call ? Awaited.CALL : this instanceof Pause ? Awaited.TIME : Awaited.VALUE;
+        return this instanceof Call
+                ? AwaitedInput.CALL
+                : this instanceof Pause ? AwaitedInput.TIME : AwaitedInput.VALUE;
     }
 
-    record Ask(EntityName to, Encoded message) implements StepAction {}
+    record Ask(EntityName to, EncodedValue message) implements StepAction {}
 
-    record Call(Consumer<WorkflowAttempt> start) implements StepAction {}
+    record Call(Consumer<ServiceCallAttempt> start) implements StepAction {}
 
-    record Pause(Duration time) implements StepAction {}
+    record Pause(Duration duration) implements StepAction {}
 
-    record Receive() implements StepAction {}
+    record AwaitSignal() implements StepAction {}
 
     record Nothing() implements StepAction {}
 
     record Refuse(String reason) implements StepAction {}
 
     /** The step function threw an exception. */
-    record Thrown(String text) implements StepAction {}
+    record StepFunctionFailed(String reason) implements StepAction {}
 }

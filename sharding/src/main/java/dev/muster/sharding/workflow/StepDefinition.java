@@ -1,7 +1,7 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.WorkflowStep;
-import dev.muster.sharding.saga.StepRule;
+import dev.muster.sharding.saga.StepPolicy;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -11,36 +11,36 @@ import org.jspecify.annotations.Nullable;
 public final class StepDefinition<P, R> {
     private final String name;
     /** The request that a {@code waitFor} step waits for; null for other steps. */
-    private final @Nullable Class<?> signal;
+    private final @Nullable Class<?> signalType;
 
-    private final Function<P, StepAction> action;
-    private @Nullable Function<P, StepAction> undo;
-    private @Nullable BiFunction<? super P, ? super R, ? extends P> keep;
-    private int attempts = 10;
-    private Duration pause = Duration.ofSeconds(1);
-    private @Nullable Duration within;
+    private final Function<P, StepAction> stepFunction;
+    private @Nullable Function<P, StepAction> compensation;
+    private @Nullable BiFunction<? super P, ? super R, ? extends P> keepFunction;
+    private int maxAttempts = 10;
+    private Duration firstBackoff = Duration.ofSeconds(1);
+    private @Nullable Duration timeout;
 
-    public StepDefinition(String name, @Nullable Class<?> signal, Function<P, StepAction> action) {
+    public StepDefinition(String name, @Nullable Class<?> signalType, Function<P, StepAction> stepFunction) {
         this.name = name;
-        this.signal = signal;
-        this.action = action;
+        this.signalType = signalType;
+        this.stepFunction = stepFunction;
     }
 
-    public void setUndo(@Nullable Function<P, StepAction> undo) {
-        this.undo = undo;
+    public void setCompensation(@Nullable Function<P, StepAction> compensation) {
+        this.compensation = compensation;
     }
 
-    public void setKeep(BiFunction<? super P, ? super R, ? extends P> keep) {
-        this.keep = keep;
+    public void setKeepFunction(BiFunction<? super P, ? super R, ? extends P> keepFunction) {
+        this.keepFunction = keepFunction;
     }
 
-    public void setRetry(int attempts, Duration firstPause) {
-        this.attempts = attempts;
-        this.pause = firstPause;
+    public void setRetry(int maxAttempts, Duration firstBackoff) {
+        this.maxAttempts = maxAttempts;
+        this.firstBackoff = firstBackoff;
     }
 
-    public void setWithin(Duration within) {
-        this.within = within;
+    public void setTimeout(Duration timeout) {
+        this.timeout = timeout;
     }
 
     String name() {
@@ -48,41 +48,41 @@ public final class StepDefinition<P, R> {
     }
 
     @Nullable
-    Class<?> signal() {
-        return signal;
+    Class<?> signalType() {
+        return signalType;
     }
 
-    boolean keeps() {
-        return keep != null;
+    boolean hasKeepFunction() {
+        return keepFunction != null;
     }
 
-    StepRule rule() {
-        return new StepRule(name, undo != null, attempts, pause.toMillis());
+    StepPolicy toPolicy() {
+        return new StepPolicy(name, compensation != null, maxAttempts, firstBackoff.toMillis());
     }
 
     @Nullable
-    Duration within() {
-        return within;
+    Duration timeout() {
+        return timeout;
     }
 
-    StepAction act(P plan) {
-        return action.apply(plan);
+    StepAction runStepFunction(P plan) {
+        return stepFunction.apply(plan);
     }
 
-    StepAction undo(P plan) {
-        return undo == null ? new StepAction.Nothing() : undo.apply(plan);
+    StepAction runCompensationFunction(P plan) {
+        return compensation == null ? new StepAction.Nothing() : compensation.apply(plan);
     }
 
     @SuppressWarnings({"unchecked", "NullAway"}) // the value is what the action declares: R, null only for Void
-    P kept(P plan, @Nullable Object value) {
-        if (keep == null) {
+    P runKeepFunction(P plan, @Nullable Object result) {
+        if (keepFunction == null) {
             return plan;
         }
-        P next = keep.apply(plan, (R) value);
-        if (next == null) {
+        P newPlan = keepFunction.apply(plan, (R) result);
+        if (newPlan == null) {
             throw new IllegalStateException(
                     "the function of keep(...) for [" + name + "] must return the new plan, returned null");
         }
-        return next;
+        return newPlan;
     }
 }

@@ -4,7 +4,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.saga.Run;
+import dev.muster.sharding.saga.WorkflowState;
 import java.time.Instant;
 
 /**
@@ -14,7 +14,7 @@ import java.time.Instant;
  * enclosing class, and because its name is part of theirs in {@code AskTimeout} and in error messages.
  */
 public interface WorkflowHost<W extends Workflow<W, P>, P> {
-    Class<?> type();
+    Class<?> workflowClass();
 
     EntityRef<W> self();
 
@@ -22,17 +22,18 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Instant now();
 
     /** Begins a write of the state. The current handler must return it as its effect. */
-    Persisted<Run<P>> save(Run<P> state);
+    Persisted<WorkflowState<P>> prepareSave(WorkflowState<P> state);
 
     /** Begins to erase the workflow. The current handler must return this as its effect. */
-    Persisted<Run<P>> erase();
+    Persisted<WorkflowState<P>> prepareErase();
 
-    /** Creates the request that is handled by {@link WorkflowRunner#due}. */
-    Request<W, Void> dueRequest(int turn);
+    /** Creates the request that is handled by {@link WorkflowRunner#onWakeup}. */
+    Request<W, Void> createWakeupRequest(int stepTurn);
 
-    /** Creates the request that is handled by {@link WorkflowRunner#late}. */
-    Request<W, Void> lateRequest(int turn);
+    /** Creates the request that is handled by {@link WorkflowRunner#onStepDeadline}. */
+    Request<W, Void> createDeadlineRequest(int stepTurn);
 
-    /** Creates the request that is handled by {@link WorkflowRunner#returned}. */
-    Request<W, Void> returnedRequest(int turn, int failuresBefore, String failure, boolean isRefused);
+    /** Creates the request that is handled by {@link WorkflowRunner#onCallCompleted}. */
+    Request<W, Void> createCallCompletedRequest(
+            int stepTurn, int failuresAtCallStart, String failure, boolean isRejected);
 }

@@ -3,64 +3,67 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.saga.Awaited;
-import dev.muster.sharding.saga.Progress;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.workflow.StepAction.AwaitSignal;
 import dev.muster.sharding.workflow.StepAction.Call;
 import dev.muster.sharding.workflow.StepAction.Pause;
-import dev.muster.sharding.workflow.StepAction.Receive;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The reminders that are stored with a write which takes a workflow from one progress to the next. */
-record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, Progress before, Progress next) {
+record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgress previous, SagaProgress next) {
     /** An attempt that takes longer counts as failed. Its answer still counts when it comes. */
-    private static final Duration LONGEST_CALL = Duration.ofMinutes(1);
+    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
 
     /** A workflow that waits for a signal wakes up this rarely, to notice that a release has changed its step. */
-    private static final long MIN_RECHECK_MILLIS = Duration.ofDays(1).toMillis();
+    private static final long MIN_SIGNAL_RECHECK_MILLIS = Duration.ofDays(1).toMillis();
 
     /** A stuck workflow that waits for an entity renews its entry in the list of stuck workflows this often. */
-    private static final long MIN_RELISTING_MILLIS = 60_000;
+    private static final long MIN_STUCK_RENEWAL_MILLIS = 60_000;
 
-    private static final String NEXT = "workflow: next";
-    private static final String DEADLINE = "workflow: deadline";
-    private static final String END = "workflow: end";
+    private static final String WAKEUP_REMINDER = "workflow: next";
+    private static final String DEADLINE_REMINDER = "workflow: deadline";
+    private static final String ERASURE_REMINDER = "workflow: end";
 
     /** Schedules the next wake-up. */
-    void comeBack(StepAction action, long nowMillis, long pauseMillis) {
-        Request<?, ?> due = host.dueRequest(next.turn());
-        if (next.awaited() == Awaited.TIME && action instanceof Pause pause) {
-            write.remind(NEXT, pause.time(), due);
-        } else if (next.awaited() == Awaited.CALL && action instanceof Call) {
-            write.remind(NEXT, LONGEST_CALL, due);
-        } else if (next.awaited() == Awaited.VALUE && action instanceof Receive) {
+    void scheduleWakeup(StepAction action, long nowMillis, long backoffMillis) {
+        Request<?, ?> wakeup = host.createWakeupRequest(next.turn());
+        if (next.awaited() == AwaitedInput.TIME && action instanceof Pause pause) {
+            write.remind(WAKEUP_REMINDER, pause.duration(), wakeup);
+        } else if (next.awaited() == AwaitedInput.CALL && action instanceof Call) {
+            write.remind(WAKEUP_REMINDER, CALL_TIMEOUT, wakeup);
+        } else if (next.awaited() == AwaitedInput.VALUE && action instanceof AwaitSignal) {
             long waitedMillis = nowMillis - next.sinceMillis();
-            write.remind(NEXT, Duration.ofMillis(Math.max(MIN_RECHECK_MILLIS, waitedMillis / 4)), due);
-        } else if (next.failures() > 0 && (next.failures() != before.failures() || next.turn() != before.turn())) {
-            write.remind(NEXT, Duration.ofMillis(pauseMillis), due);
-        } else if (next.isStuck() && next.awaited() == Awaited.ANSWER && !next.hasUnkeptResult()) {
-            write.remind(NEXT, Duration.ofMillis(Math.max(MIN_RELISTING_MILLIS, pauseMillis)), due);
-        } else if (isTimed(before) && !isTimed(next)) {
-            write.cancelReminder(NEXT);
+            write.remind(
+                    WAKEUP_REMINDER, Duration.ofMillis(Math.max(MIN_SIGNAL_RECHECK_MILLIS, waitedMillis / 4)), wakeup);
+        } else if (next.failures() > 0 && (next.failures() != previous.failures() || next.turn() != previous.turn())) {
+            write.remind(WAKEUP_REMINDER, Duration.ofMillis(backoffMillis), wakeup);
+        } else if (next.isStuck() && next.awaited() == AwaitedInput.ANSWER && !next.hasUnstoredResult()) {
+            write.remind(WAKEUP_REMINDER, Duration.ofMillis(Math.max(MIN_STUCK_RENEWAL_MILLIS, backoffMillis)), wakeup);
+        } else if (hasWakeupReminder(previous) && !hasWakeupReminder(next)) {
+            write.cancelReminder(WAKEUP_REMINDER);
         }
     }
 
     /** Looks after deadlines: that of the step before, that of the next, and that of the status. Each is null if there is none. */
-    void limit(@Nullable Duration ofBefore, @Nullable Duration ofNext, @Nullable Duration kept) {
-        if (next.turn() == before.turn()) {
+    void updateDeadlines(
+            @Nullable Duration previousStepTimeout, @Nullable Duration nextStepTimeout, @Nullable Duration retention) {
+        if (next.turn() == previous.turn()) {
             return;
         }
-        if (ofNext != null) {
-            write.remind(DEADLINE, ofNext, host.lateRequest(next.turn()));
-        } else if (ofBefore != null) {
-            write.cancelReminder(DEADLINE);
+        if (nextStepTimeout != null) {
+            write.remind(DEADLINE_REMINDER, nextStepTimeout, host.createDeadlineRequest(next.turn()));
+        } else if (previousStepTimeout != null) {
+            write.cancelReminder(DEADLINE_REMINDER);
         }
-        if (next.isOver() && kept != null) {
-            write.remind(END, kept, Workflow.forget());
+        if (next.isFinished() && retention != null) {
+            write.remind(ERASURE_REMINDER, retention, Workflow.forget());
         }
     }
 
-    private static boolean isTimed(Progress at) {
-        return at.isStuck() || (at.awaited() != Awaited.ANSWER && at.awaited() != Awaited.NONE);
+    private static boolean hasWakeupReminder(SagaProgress progress) {
+        return progress.isStuck()
+                || (progress.awaited() != AwaitedInput.ANSWER && progress.awaited() != AwaitedInput.NONE);
     }
 }

@@ -8,34 +8,34 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.behavior.Addressee;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.behavior.DeferredReplyQueue;
 import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.LateReplies;
-import dev.muster.sharding.behavior.Output;
+import dev.muster.sharding.behavior.OutboxTarget;
 import dev.muster.sharding.behavior.StepResults;
 import dev.muster.sharding.behavior.StepResults.Result;
 import dev.muster.sharding.behavior.StuckWorkflows;
-import dev.muster.sharding.behavior.TaggedAnswers;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.NotYet;
+import dev.muster.sharding.behavior.TaggedReplyHandler;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.saga.Awaited;
-import dev.muster.sharding.saga.Phase;
-import dev.muster.sharding.saga.Progress;
-import dev.muster.sharding.saga.Run;
+import dev.muster.sharding.saga.AwaitedInput;
 import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.StepRule;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.StepPolicy;
+import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepAction.Ask;
+import dev.muster.sharding.workflow.StepAction.AwaitSignal;
 import dev.muster.sharding.workflow.StepAction.Call;
 import dev.muster.sharding.workflow.StepAction.Nothing;
-import dev.muster.sharding.workflow.StepAction.Receive;
 import dev.muster.sharding.workflow.StepAction.Refuse;
-import dev.muster.sharding.workflow.StepAction.Thrown;
-import dev.muster.sharding.workflow.WorkflowCode.Kept;
+import dev.muster.sharding.workflow.StepAction.StepFunctionFailed;
+import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -51,7 +51,7 @@ import org.slf4j.Logger;
  * Runs the steps of a {@link Workflow}. Each input goes to the {@link Saga}, and the new progress is stored in one write
  * with the message or reminder that it needs. A call starts after that write has committed.
  *
- * <p>No handler fails because of user code: {@link WorkflowCode} turns its failures into progress that can be stored.
+ * <p>No handler fails because of user code: {@link StepInvoker} turns its failures into progress that can be stored.
  * When a step has succeeded but its result cannot be kept, the result stays where it is and is offered again after each
  * pause. A signal stays in {@link WorkflowSignals}, a reply with the entity that gave it, and the value of a call in the
  * node's {@link StepResults}.
@@ -59,20 +59,20 @@ import org.slf4j.Logger;
  * <p>The workflow sends itself {@link Workflow#retry} when there is something to look at. Unlike {@code Due}, that request is
  * harmless if it arrives late or twice. Not thread safe: the workflow owns it.
  */
-public final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedAnswers {
+public final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedReplyHandler {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     /** How long a workflow whose step is missing stays listed after it was last active. */
-    private static final Duration MISSING_STEP_LISTING = Duration.ofHours(2);
+    private static final Duration MISSING_STEP_ENTRY_TTL = Duration.ofHours(2);
 
     private final EntityBehavior behavior;
     private final WorkflowHost<W, P> host;
     private final Map<String, StepDefinition<P, ?>> steps = new LinkedHashMap<>();
-    private final LateReplies watchers = new LateReplies();
-    private @Nullable Duration kept;
-    private @Nullable WorkflowCode code;
+    private final DeferredReplyQueue endWaiters = new DeferredReplyQueue();
+    private @Nullable Duration retention;
+    private @Nullable StepInvoker invoker;
     private @Nullable WorkflowSignals signals;
-    private @Nullable WorkflowAttempt attempt;
+    private @Nullable ServiceCallAttempt currentAttempt;
 
     public WorkflowRunner(EntityBehavior behavior, WorkflowHost<W, P> host) {
         this.behavior = behavior;
@@ -88,173 +88,185 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         return List.copyOf(steps.keySet());
     }
 
-    public void forgetAfter(Duration time) {
-        kept = time;
+    public void setRetention(Duration duration) {
+        retention = duration;
     }
 
     public P plan() {
-        P plan = run().latest();
+        P plan = storedState().currentPlan();
         if (plan == null) {
-            throw new IllegalStateException(self() + " has no plan: nobody has started it");
+            throw new IllegalStateException(workflowName() + " has no plan because it has not been started");
         }
         return plan;
     }
 
     @Override
     public void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
-        code = new WorkflowCode(self(), protocol);
+        invoker = new StepInvoker(workflowName(), protocol);
         signals = new WorkflowSignals(protocol, reminders);
     }
 
     /** Continues after activation with whatever no reminder or stored message will trigger soon. */
     public void resume() {
-        Progress at = run().progress();
-        StepDefinition<P, ?> step = steps.get(at.step());
-        if (isUnknown(at)) {
-            LOG.warn("{} cannot go on: {}", self(), Saga.missing(at.step()));
-            list(status(), MISSING_STEP_LISTING);
-        } else if (at.isStuck()) {
-            list(status(), listingTime(new Saga(rules(), at).pauseMillis()));
+        SagaProgress progress = storedState().progress();
+        StepDefinition<P, ?> step = steps.get(progress.step());
+        if (isStepMissing(progress)) {
+            LOG.warn(
+                    "Workflow {} is stuck: {}; deploy a release that has the step, or skip it",
+                    workflowName(),
+                    Saga.missingStepReason(progress.step()));
+            registerAsStuck(status(), MISSING_STEP_ENTRY_TTL);
+        } else if (progress.isStuck()) {
+            registerAsStuck(status(), stuckEntryTtl(new Saga(stepPolicies(), progress).backoffMillis()));
         }
-        if (isWaitingInVain(at) || (at.awaited() == Awaited.CALL && pendingResult() != null)) {
-            behavior.turn().request(new Output.Pipe(pipe -> pipe.accept(() -> Workflow.<W, P>retry())));
+        if (isSignalWaitObsolete(progress)
+                || (progress.awaited() == AwaitedInput.CALL && findPendingResult() != null)) {
+            behavior.sideEffects()
+                    .addOutput(new BehaviorOutput.Pipe(pipe -> pipe.accept(() -> Workflow.<W, P>retry())));
         } else if (step != null
-                && at.awaited() == Awaited.CALL
-                && code().decide(step, at.phase(), plan()) instanceof Call call) {
-            begin(call, run());
+                && progress.awaited() == AwaitedInput.CALL
+                && invoker().runStepOrCompensation(step, progress.phase(), plan()) instanceof Call call) {
+            startCallAfterCommit(call, storedState());
         }
     }
 
     /** Returns whether the workflow is stored as waiting for a signal, and that no longer matches the code. */
-    private boolean isWaitingInVain(Progress at) {
-        if (at.awaited() != Awaited.VALUE) {
+    private boolean isSignalWaitObsolete(SagaProgress progress) {
+        if (progress.awaited() != AwaitedInput.VALUE) {
             return false;
         }
-        StepDefinition<P, ?> step = steps.get(at.step());
+        StepDefinition<P, ?> step = steps.get(progress.step());
         return step == null
-                ? !at.isStuck()
-                : step.signal() == null || at.isStuck() || signals().has(at.step());
+                ? !progress.isStuck()
+                : step.signalType() == null || progress.isStuck() || signals().hasSignal(progress.step());
     }
 
-    public Effect<WorkflowStatus> start(P plan) {
-        P before = run().plan();
-        if (before == null) {
-            Run<P> started = run().startedWith(plan, millis());
-            code().requireStorable(started);
-            return goOn(started, plan, saga -> saga.start(millis())).thenReply(this::statusOf);
+    public Effect<WorkflowStatus> onStart(P plan) {
+        P initialPlan = storedState().plan();
+        if (initialPlan == null) {
+            WorkflowState<P> started = storedState().withInitialPlan(plan, nowMillis());
+            invoker().requireStorable(started);
+            return advanceSaga(started, plan, saga -> saga.start(nowMillis())).thenReply(this::statusOf);
         }
-        return isSamePlan(before, plan)
+        return isSamePlan(initialPlan, plan)
                 ? new Effect.Reply<>(status())
-                : new Effect.Reject<>(self() + " was started with another plan");
+                : new Effect.Reject<>(workflowName() + " was started with another plan");
     }
 
-    public Effect<WorkflowStatus> awaitEnd() {
+    public Effect<WorkflowStatus> onAwaitEnd() {
         if (status().isOver()) {
             return new Effect.Reply<>(status());
         }
-        behavior.turn().replyLater(watchers);
+        behavior.sideEffects().deferReplyTo(endWaiters);
         return new Effect.Later<>();
     }
 
     private boolean isSamePlan(P stored, P plan) {
         try {
             return stored.equals(plan)
-                    || encoded(Workflow.<W, P>start(stored)).equals(encoded(Workflow.<W, P>start(plan))); // for arrays
+                    || encodeOwnRequest(Workflow.<W, P>start(stored))
+                            .equals(encodeOwnRequest(Workflow.<W, P>start(plan))); // for arrays
         } catch (UnserializableMessage unstorable) {
             return false;
         }
     }
 
-    private Encoded encoded(Request<?, ?> request) {
-        return Addressee.of(host.self()).encoded(request);
+    private EncodedValue encodeOwnRequest(Request<?, ?> request) {
+        return OutboxTarget.of(host.self()).encodeRequest(request);
     }
 
     /** Handles the signal of a {@code waitFor} step, which may be the current step or a later one. */
-    public Effect<Void> received(StepDefinition<P, ?> step, Request<?, ?> signal) {
-        String name = step.name();
-        Progress at = run().progress();
-        boolean isCurrent = name.equals(at.step());
-        boolean isStored = at.phase() == Phase.RUNNING
-                && !at.done().contains(name)
-                && signals().has(name);
-        boolean isRedelivery = isStored && signals().isRedelivery(name, signal, millis());
-        boolean isDuplicate = isStored && !isRedelivery && !(isCurrent && at.isStuck());
-        if (!isRedelivery && (isDuplicate || !new Saga(rules(), at).takes(name))) {
-            return new Effect.Reject<>(self() + " does not wait at the step [" + name + "]: " + status());
+    public Effect<Void> onSignal(StepDefinition<P, ?> step, Request<?, ?> signal) {
+        String stepName = step.name();
+        SagaProgress progress = storedState().progress();
+        boolean isCurrent = stepName.equals(progress.step());
+        boolean isStored = progress.phase() == SagaPhase.RUNNING
+                && !progress.done().contains(stepName)
+                && signals().hasSignal(stepName);
+        boolean isRedelivery = isStored && signals().isRedelivery(stepName, signal, nowMillis());
+        boolean isDuplicate = isStored && !isRedelivery && !(isCurrent && progress.isStuck());
+        if (!isRedelivery && (isDuplicate || !new Saga(stepPolicies(), progress).acceptsSignal(stepName))) {
+            return new Effect.Reject<>(
+                    workflowName() + " is not waiting for a signal at the step [" + stepName + "]: " + status());
         }
-        if (!isStored && !step.keeps()) {
-            return advance(saga -> saga.received(name, millis()));
+        if (!isStored && !step.hasKeepFunction()) {
+            return advanceIfStarted(saga -> saga.onSignal(stepName, nowMillis()));
         }
         Consumer<Saga> input = saga -> {};
         if (isCurrent && !isRedelivery) {
-            Kept<P> kept = code().keep(step, run(), plan(), signal);
-            String failure = kept.failure();
+            KeepResult<P> keepResult = invoker().applyResultToPlan(step, storedState(), plan(), signal);
+            String failure = keepResult.failure();
             if (failure == null) {
-                return goOn(run(), kept.plan(), saga -> saga.received(name, millis()))
+                return advanceSaga(storedState(), keepResult.plan(), saga -> saga.onSignal(stepName, nowMillis()))
                         .thenDone();
             }
-            input = saga -> saga.blocked(failure);
+            input = saga -> saga.onUserCodeFailed(failure);
         }
         try {
-            encoded(signal);
+            encodeOwnRequest(signal);
         } catch (UnserializableMessage unstorable) { // a sender on this node has not had to encode it
             return new Effect.Reject<>(
-                    self() + " cannot store the signal for [" + name + "]: " + unstorable.getMessage());
+                    workflowName() + " cannot store the signal for [" + stepName + "]: " + unstorable.getMessage());
         }
-        Persisted<Run<P>> write = goOn(run(), plan(), input);
-        signals().store(write, name, signal, millis() - at.sinceMillis());
+        Persisted<WorkflowState<P>> write = advanceSaga(storedState(), plan(), input);
+        signals().storeSignal(write, stepName, signal, nowMillis() - progress.sinceMillis());
         return write.thenDone();
     }
 
-    public Effect<WorkflowStatus> retry() {
-        Progress at = run().progress();
-        Result result = pendingResult();
+    public Effect<WorkflowStatus> onRetry() {
+        SagaProgress progress = storedState().progress();
+        Result result = findPendingResult();
         if (result != null) {
-            return accept(result).thenReply(this::statusOf);
+            return processStepResult(result).thenReply(this::statusOf);
         }
-        if (isWaitingInVain(at)) {
-            return goOn(run(), plan(), saga -> saga.due(at.turn(), millis())).thenReply(this::statusOf);
+        if (isSignalWaitObsolete(progress)) {
+            return advanceSaga(storedState(), plan(), saga -> saga.onWakeup(progress.turn(), nowMillis()))
+                    .thenReply(this::statusOf);
         }
-        if (at.awaited() == Awaited.RETRY || (at.awaited() == Awaited.NONE && at.hasUnkeptResult())) {
-            return goOn(run(), plan(), Saga::retry).thenReply(this::statusOf);
+        if (progress.awaited() == AwaitedInput.RETRY
+                || (progress.awaited() == AwaitedInput.NONE && progress.hasUnstoredResult())) {
+            return advanceSaga(storedState(), plan(), Saga::retryNow).thenReply(this::statusOf);
         }
-        return at.awaited() == Awaited.ANSWER && at.hasUnkeptResult()
+        return progress.awaited() == AwaitedInput.ANSWER && progress.hasUnstoredResult()
                 ? new Effect.Reply<>(status()) // the reply is about to be delivered again
-                : new Effect.Reject<>(self() + " has nothing to try again: " + status());
+                : new Effect.Reject<>(workflowName() + " has nothing to retry: " + status());
     }
 
-    public Effect<WorkflowStatus> skip(String step) {
-        Progress at = run().progress();
-        if (at.step().isEmpty() || !at.step().equals(step)) {
-            return new Effect.Reject<>(self() + " is not at the step [" + step + "]: " + status());
+    public Effect<WorkflowStatus> onSkip(String step) {
+        SagaProgress progress = storedState().progress();
+        if (progress.step().isEmpty() || !progress.step().equals(step)) {
+            return new Effect.Reject<>(workflowName() + " is not at the step [" + step + "]: " + status());
         }
-        if (!new Saga(rules(), at).maySkip() && status().phase() != WorkflowStatus.Phase.STUCK) {
-            return new Effect.Reject<>(self() + " waits for the answer to the step [" + step
-                    + "], which may still be a refusal; ask again when it has come or the workflow is stuck");
+        if (!new Saga(stepPolicies(), progress).canSkipStep() && status().phase() != WorkflowStatus.Phase.STUCK) {
+            return new Effect.Reject<>(workflowName() + " is waiting for the result of the step [" + step
+                    + "], which may still be a rejection; the step can be skipped only between attempts or "
+                    + "when the workflow is stuck");
         }
-        LOG.info("{} skips the step [{}]", self(), step);
-        return goOn(run(), plan(), saga -> saga.worked(at.turn(), millis())).thenReply(this::statusOf);
+        LOG.info("Workflow {} is skipping step [{}] on request", workflowName(), step);
+        return advanceSaga(storedState(), plan(), saga -> saga.onStepSucceeded(progress.turn(), nowMillis()))
+                .thenReply(this::statusOf);
     }
 
-    public Effect<WorkflowStatus> undo(String reason) {
-        Progress at = run().progress();
-        Phase phase = at.phase();
-        if (phase == Phase.NEW || phase == Phase.DONE) {
-            return new Effect.Reject<>(self() + " cannot be undone: " + status());
+    public Effect<WorkflowStatus> onUndo(String reason) {
+        SagaProgress progress = storedState().progress();
+        SagaPhase phase = progress.phase();
+        if (phase == SagaPhase.NEW || phase == SagaPhase.DONE) {
+            return new Effect.Reject<>(workflowName() + " cannot be undone: " + status());
         }
-        if (at.hasUnkeptResult()) {
-            Result result = pendingResult();
-            P plan = result == null || result.refusal() != null
+        if (progress.hasUnstoredResult()) {
+            Result result = findPendingResult();
+            P plan = result == null || result.rejectionReason() != null
                     ? plan()
-                    : keep(result.value()).plan();
-            return goOn(run(), plan, saga -> saga.giveUpAfterSuccess(reason, millis()))
+                    : applyResultToPlan(result.value()).plan();
+            return advanceSaga(storedState(), plan, saga -> saga.abortAfterStepSucceeded(reason, nowMillis()))
                     .thenReply(this::statusOf);
         }
         if (hasSignalToCompensate()) {
-            return compensateSignal(reason).thenReply(this::statusOf);
+            return abortAndCompensateSignalStep(reason).thenReply(this::statusOf);
         }
-        return phase == Phase.RUNNING
-                ? goOn(run(), plan(), saga -> saga.giveUp(reason, millis())).thenReply(this::statusOf)
+        return phase == SagaPhase.RUNNING
+                ? advanceSaga(storedState(), plan(), saga -> saga.abort(reason, nowMillis()))
+                        .thenReply(this::statusOf)
                 : new Effect.Reply<>(status());
     }
 
@@ -263,114 +275,121 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
      * A step without a compensation does not count as done, because that could complete the workflow.
      */
     private boolean hasSignalToCompensate() {
-        Progress at = run().progress();
-        StepDefinition<P, ?> step = steps.get(at.step());
-        return at.phase() == Phase.RUNNING
-                && at.awaited() == Awaited.RETRY
-                && !at.isUnclear()
+        SagaProgress progress = storedState().progress();
+        StepDefinition<P, ?> step = steps.get(progress.step());
+        return progress.phase() == SagaPhase.RUNNING
+                && progress.awaited() == AwaitedInput.RETRY
+                && !progress.isUnclear()
                 && step != null
-                && step.signal() != null
-                && step.rule().hasUndo()
-                && signals().has(at.step());
+                && step.signalType() != null
+                && step.toPolicy().hasCompensation()
+                && signals().hasSignal(progress.step());
     }
 
-    private Persisted<Run<P>> compensateSignal(String reason) {
+    private Persisted<WorkflowState<P>> abortAndCompensateSignalStep(String reason) {
         StepDefinition<P, ?> step =
-                Objects.requireNonNull(steps.get(run().progress().step()));
-        P plan = keepStoredSignal(step, run(), plan()).plan();
-        return goOn(run(), plan, saga -> saga.giveUpAfterSuccess(reason, millis()));
+                Objects.requireNonNull(steps.get(storedState().progress().step()));
+        P plan = applyStoredSignalToPlan(step, storedState(), plan()).plan();
+        return advanceSaga(storedState(), plan, saga -> saga.abortAfterStepSucceeded(reason, nowMillis()));
     }
 
-    public Effect<Void> forget() {
+    public Effect<Void> onForget() {
         if (!status().isOver()) {
-            return new Effect.Reject<>(self() + " is not over: " + status());
+            return new Effect.Reject<>(workflowName() + " has not finished yet: " + status());
         }
-        return host.erase().thenDone();
+        return host.prepareErase().thenDone();
     }
 
-    public Effect<Void> late(int turn) {
-        Progress at = run().progress();
-        String reason = "the step [" + at.step() + "] was not done in time";
-        return turn == at.turn() && hasSignalToCompensate()
-                ? compensateSignal(reason).thenDone()
-                : advance(saga -> saga.late(turn, reason, millis()));
+    public Effect<Void> onStepDeadline(int stepTurn) {
+        SagaProgress progress = storedState().progress();
+        String reason = "the step [" + progress.step() + "] was not done in time";
+        return stepTurn == progress.turn() && hasSignalToCompensate()
+                ? abortAndCompensateSignalStep(reason).thenDone()
+                : advanceIfStarted(saga -> saga.onStepDeadline(stepTurn, reason, nowMillis()));
     }
 
-    public Effect<Void> due(int turn) {
-        Progress at = run().progress();
-        if (turn != at.turn()) {
+    public Effect<Void> onWakeup(int stepTurn) {
+        SagaProgress progress = storedState().progress();
+        if (stepTurn != progress.turn()) {
             return new Effect.Done();
         }
-        Result result = pendingResult();
+        Result result = findPendingResult();
         if (result != null) {
-            return accept(result).thenDone();
+            return processStepResult(result).thenDone();
         }
-        StepDefinition<P, ?> step = steps.get(at.step());
-        boolean needsSignalNow = at.phase() == Phase.RUNNING
-                && at.awaited() == Awaited.TIME
+        StepDefinition<P, ?> step = steps.get(progress.step());
+        boolean needsSignalNow = progress.phase() == SagaPhase.RUNNING
+                && progress.awaited() == AwaitedInput.TIME
                 && step != null
-                && step.signal() != null; // a release has replaced the pause
-        return advance(needsSignalNow ? Saga::retry : saga -> saga.due(turn, millis()));
+                && step.signalType() != null; // a release has replaced the pause
+        return advanceIfStarted(needsSignalNow ? Saga::retryNow : saga -> saga.onWakeup(stepTurn, nowMillis()));
     }
 
-    public Effect<Void> returned(int turn, int failuresBefore, String failure, boolean isRefused) {
-        if (turn != run().progress().turn()) {
+    public Effect<Void> onCallCompleted(int stepTurn, int failuresAtCallStart, String failure, boolean isRejected) {
+        if (stepTurn != storedState().progress().turn()) {
             return new Effect.Done();
         }
-        Result result = pendingResult();
+        Result result = findPendingResult();
         if (result != null) {
-            return accept(result).thenDone();
+            return processStepResult(result).thenDone();
         }
-        return isRefused || failure.isEmpty()
+        return isRejected || failure.isEmpty()
                 ? new Effect.Done() // of an earlier run with the same id
-                : advance(saga -> saga.failed(turn, failuresBefore, failure));
+                : advanceIfStarted(saga -> saga.onCallFailed(stepTurn, failuresAtCallStart, failure));
     }
 
     /** Returns the outcome of the current step if it has arrived on this node and is not stored yet. */
-    private @Nullable Result pendingResult() {
-        return steps.containsKey(run().progress().step()) ? results().get(keyOf(run())) : null;
+    private @Nullable Result findPendingResult() {
+        return steps.containsKey(storedState().progress().step())
+                ? stepResults().get(idempotencyKey(storedState()))
+                : null;
     }
 
-    private Persisted<Run<P>> accept(Result result) {
-        Progress at = run().progress();
-        String key = keyOf(run());
-        String refusal = result.refusal();
-        if (refusal != null) {
-            Persisted<Run<P>> write = goOn(run(), plan(), saga -> saga.refused(at.turn(), refusal, millis()));
-            afterCommit(() -> results().remove(key));
+    private Persisted<WorkflowState<P>> processStepResult(Result result) {
+        SagaProgress progress = storedState().progress();
+        String key = idempotencyKey(storedState());
+        String rejection = result.rejectionReason();
+        if (rejection != null) {
+            Persisted<WorkflowState<P>> write = advanceSaga(
+                    storedState(), plan(), saga -> saga.onStepRejected(progress.turn(), rejection, nowMillis()));
+            runAfterCommit(() -> stepResults().remove(key));
             return write;
         }
-        afterCommit(result::confirmWrite);
-        if (at.phase() == Phase.RUNNING && result.isUnwritable()) {
-            return goOn(run(), plan(), saga -> saga.unkept(unwritable(at), true));
+        runAfterCommit(result::confirmWrite);
+        if (progress.phase() == SagaPhase.RUNNING && result.isUnwritable()) {
+            return advanceSaga(
+                    storedState(), plan(), saga -> saga.onResultNotStored(unwritableResultReason(progress), true));
         }
         result.beginWrite();
-        Kept<P> kept = keep(result.value());
-        String failure = kept.failure();
+        KeepResult<P> keepResult = applyResultToPlan(result.value());
+        String failure = keepResult.failure();
         if (failure == null) {
-            return goOn(run(), kept.plan(), saga -> saga.worked(at.turn(), millis()));
+            return advanceSaga(
+                    storedState(), keepResult.plan(), saga -> saga.onStepSucceeded(progress.turn(), nowMillis()));
         }
-        if (kept.isUnstorable()) {
-            results().holdSoftly(key);
+        if (keepResult.isUnstorable()) {
+            stepResults().holdSoftly(key);
         }
-        return goOn(run(), plan(), saga -> saga.unkept(failure, !kept.isUnstorable()));
+        return advanceSaga(storedState(), plan(), saga -> saga.onResultNotStored(failure, !keepResult.isUnstorable()));
     }
 
     /** Puts a result of the current step into the plan. The results of compensations are ignored. */
-    private Kept<P> keep(@Nullable Object value) {
-        Progress at = run().progress();
-        return at.phase() == Phase.RUNNING
-                ? code().keep(Objects.requireNonNull(steps.get(at.step())), run(), plan(), value)
-                : new Kept<>(plan(), null, false);
+    private KeepResult<P> applyResultToPlan(@Nullable Object result) {
+        SagaProgress progress = storedState().progress();
+        return progress.phase() == SagaPhase.RUNNING
+                ? invoker()
+                        .applyResultToPlan(
+                                Objects.requireNonNull(steps.get(progress.step())), storedState(), plan(), result)
+                : new KeepResult<>(plan(), null, false);
     }
 
     /** The tag of a stored message is the turn that sent it. */
     @Override
-    public void requireKnown(String turn) {
-        Progress at = run().progress();
-        if (Integer.parseInt(turn) == at.turn() && isUnknown(at)) {
-            behavior.stuck().add(self(), status(), host.now(), MISSING_STEP_LISTING);
-            throw new NotYet(Saga.missing(at.step()));
+    public void requireKnownTag(String tag) {
+        SagaProgress progress = storedState().progress();
+        if (Integer.parseInt(tag) == progress.turn() && isStepMissing(progress)) {
+            behavior.stuckWorkflows().add(workflowName(), status(), host.now(), MISSING_STEP_ENTRY_TTL);
+            throw new ReleaseMismatchException(Saga.missingStepReason(progress.step()));
         }
     }
 
@@ -379,183 +398,197 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
      * settle the message, so the failure is stored by a separate request.
      */
     @Override
-    public Supplier<Effect<?>> replied(String turn, @Nullable Object reply) {
-        Progress at = run().progress();
-        if (Integer.parseInt(turn) != at.turn()) {
+    public Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply) {
+        SagaProgress progress = storedState().progress();
+        if (Integer.parseInt(tag) != progress.turn()) {
             return Effect.Done::new;
         }
-        Result result = results().add(keyOf(run()), Result.success(reply));
-        Kept<P> kept = keep(reply);
-        String failure = at.phase() == Phase.RUNNING && result.isUnwritable() ? unwritable(at) : kept.failure();
+        Result result = stepResults().addIfAbsent(idempotencyKey(storedState()), Result.success(reply));
+        KeepResult<P> keepResult = applyResultToPlan(reply);
+        String failure = progress.phase() == SagaPhase.RUNNING && result.isUnwritable()
+                ? unwritableResultReason(progress)
+                : keepResult.failure();
         if (failure == null) {
             result.beginWrite();
-            return () -> goOn(run(), kept.plan(), saga -> saga.worked(at.turn(), millis()))
+            return () -> advanceSaga(
+                            storedState(),
+                            keepResult.plan(),
+                            saga -> saga.onStepSucceeded(progress.turn(), nowMillis()))
                     .thenDone();
         }
-        if (!at.hasUnkeptResult()) {
-            retrySoon();
+        if (!progress.hasUnstoredResult()) {
+            sendRetryToSelf();
         }
-        throw new NotYet(failure);
+        throw new ReleaseMismatchException(failure);
     }
 
-    private static String unwritable(Progress at) {
-        return "the result of [" + at.step() + "] has not been written in several attempts; either the store fails"
+    private static String unwritableResultReason(SagaProgress progress) {
+        return "the result of [" + progress.step()
+                + "] has not been written in several attempts; either the store fails"
                 + " the write, or another release that is still running cannot read the new plan";
     }
 
     @Override
-    public Effect<Void> rejected(String turn, String reason) {
-        if (Integer.parseInt(turn) != run().progress().turn()) {
-            LOG.warn("{} has skipped a step whose request was then refused: [{}]", self(), reason);
+    public Effect<Void> onRejected(String tag, String reason) {
+        if (Integer.parseInt(tag) != storedState().progress().turn()) {
+            LOG.warn("Workflow {} skipped a step whose request was later rejected: [{}]", workflowName(), reason);
         }
-        return advance(saga -> saga.refused(Integer.parseInt(turn), reason, millis()));
+        return advanceIfStarted(saga -> saga.onStepRejected(Integer.parseInt(tag), reason, nowMillis()));
     }
 
-    private Effect<Void> advance(Consumer<Saga> input) {
-        return run().plan() == null
+    private Effect<Void> advanceIfStarted(Consumer<Saga> input) {
+        return storedState().plan() == null
                 ? new Effect.Done()
-                : goOn(run(), plan(), input).thenDone();
+                : advanceSaga(storedState(), plan(), input).thenDone();
     }
 
     /** Gives the machine its input, runs the functions of steps until there is something to wait for, and stores all that. */
-    private Persisted<Run<P>> goOn(Run<P> run, P plan, Consumer<Saga> input) {
-        Saga saga = new Saga(rules(), run.progress());
+    private Persisted<WorkflowState<P>> advanceSaga(WorkflowState<P> state, P plan, Consumer<Saga> input) {
+        Saga saga = new Saga(stepPolicies(), state.progress());
         input.accept(saga);
-        P latest = plan;
+        P currentPlan = plan;
         StepAction action = new Nothing();
-        while (saga.isToBegin()) {
-            Progress at = saga.progress();
-            StepDefinition<P, ?> step = Objects.requireNonNull(steps.get(at.step()));
-            action = code().decide(step, at.phase(), latest);
-            if (action instanceof Nothing && at.phase() == Phase.UNDOING) {
-                saga.worked(at.turn(), millis());
+        while (saga.shouldRunStepFunction()) {
+            SagaProgress progress = saga.progress();
+            StepDefinition<P, ?> step = Objects.requireNonNull(steps.get(progress.step()));
+            action = invoker().runStepOrCompensation(step, progress.phase(), currentPlan);
+            if (action instanceof Nothing && progress.phase() == SagaPhase.UNDOING) {
+                saga.onStepSucceeded(progress.turn(), nowMillis());
             } else if (action instanceof Nothing) {
-                latest = finishStep(saga, code().keep(step, run, latest, null));
-            } else if (action instanceof Receive && !at.isUnclear() && signals().has(at.step())) {
-                latest = finishStep(saga, keepStoredSignal(step, run, latest));
-            } else if (action instanceof Refuse refusal) {
-                saga.declined(refusal.reason(), millis());
-            } else if (action instanceof Thrown thrown) {
-                saga.blocked(thrown.text());
+                currentPlan =
+                        completeStepOrMarkStuck(saga, invoker().applyResultToPlan(step, state, currentPlan, null));
+            } else if (action instanceof AwaitSignal
+                    && !progress.isUnclear()
+                    && signals().hasSignal(progress.step())) {
+                currentPlan = completeStepOrMarkStuck(saga, applyStoredSignalToPlan(step, state, currentPlan));
+            } else if (action instanceof Refuse rejection) {
+                saga.onRejectedByStepFunction(rejection.reason(), nowMillis());
+            } else if (action instanceof StepFunctionFailed failed) {
+                saga.onUserCodeFailed(failed.reason());
             } else {
-                saga.waitsFor(action.awaited(), millis());
+                saga.onStepActionStarted(action.awaitedInput(), nowMillis());
             }
         }
-        return store(run, run.at(latest, saga.progress()), action, saga.pauseMillis());
+        return prepareTransitionWrite(
+                state, state.withPlanAndProgress(currentPlan, saga.progress()), action, saga.backoffMillis());
     }
 
-    private Kept<P> keepStoredSignal(StepDefinition<P, ?> step, Run<P> run, P plan) {
+    private KeepResult<P> applyStoredSignalToPlan(StepDefinition<P, ?> step, WorkflowState<P> state, P plan) {
         Object signal;
         try {
-            signal = Objects.requireNonNull(step.signal()).cast(signals().read(step.name()));
+            signal = Objects.requireNonNull(step.signalType()).cast(signals().readSignal(step.name()));
         } catch (Throwable unreadable) { // decoding runs the signal's constructor
             String reason = "this release cannot read the signal that was stored for [" + step.name() + "]: ";
-            return new Kept<>(plan, reason + WorkflowCode.describe(unreadable), false);
+            return new KeepResult<>(plan, reason + StepInvoker.describeFailure(unreadable), false);
         }
-        return code().keep(step, run, plan, signal);
+        return invoker().applyResultToPlan(step, state, plan, signal);
     }
 
-    private P finishStep(Saga saga, Kept<P> kept) {
-        String failure = kept.failure();
+    private P completeStepOrMarkStuck(Saga saga, KeepResult<P> keepResult) {
+        String failure = keepResult.failure();
         if (failure == null) {
-            saga.worked(saga.progress().turn(), millis());
+            saga.onStepSucceeded(saga.progress().turn(), nowMillis());
         } else {
-            saga.blocked(failure);
+            saga.onUserCodeFailed(failure);
         }
-        return kept.plan();
+        return keepResult.plan();
     }
 
-    private Persisted<Run<P>> store(Run<P> before, Run<P> after, StepAction action, long pauseMillis) {
-        Progress previous = before.progress();
-        Progress next = after.progress();
-        Persisted<Run<P>> write = host.save(after);
+    private Persisted<WorkflowState<P>> prepareTransitionWrite(
+            WorkflowState<P> oldState, WorkflowState<P> newState, StepAction action, long backoffMillis) {
+        SagaProgress previous = oldState.progress();
+        SagaProgress next = newState.progress();
+        Persisted<WorkflowState<P>> write = host.prepareSave(newState);
         if (next.isStuck() && !previous.isStuck()) {
-            afterCommit(() -> LOG.warn("{} is stuck at the step [{}]: [{}]", self(), next.step(), next.trouble()));
+            runAfterCommit(() ->
+                    LOG.warn("Workflow {} is stuck at step [{}]: [{}]", workflowName(), next.step(), next.trouble()));
         }
         if (next.isStuck()) {
-            list(statusOf(after), listingTime(pauseMillis));
-        } else if (previous.isStuck() || isUnknown(previous)) {
-            afterCommit(() -> behavior.stuck().remove(self()));
+            registerAsStuck(statusOf(newState), stuckEntryTtl(backoffMillis));
+        } else if (previous.isStuck() || isStepMissing(previous)) {
+            runAfterCommit(() -> behavior.stuckWorkflows().remove(workflowName()));
         }
         boolean hasLeftStep = next.turn() != previous.turn();
-        if (hasLeftStep || next.awaited() != Awaited.CALL) {
-            afterCommit(this::abandonAttempt);
+        if (hasLeftStep || next.awaited() != AwaitedInput.CALL) {
+            runAfterCommit(this::abandonCurrentAttempt);
         }
         if (hasLeftStep) {
-            afterCommit(() -> results().remove(keyOf(before)));
-            signals().deleteObsolete(write, next);
+            runAfterCommit(() -> stepResults().remove(idempotencyKey(oldState)));
+            signals().deleteObsoleteSignals(write, next);
         }
-        if (next.awaited() == Awaited.ANSWER && action instanceof Ask ask) {
-            behavior.turn().wants(new Outgoing(0, ask.to(), ask.message(), Integer.toString(next.turn())), after);
-        } else if (next.awaited() == Awaited.CALL && action instanceof Call call) {
-            begin(call, after);
+        if (next.awaited() == AwaitedInput.ANSWER && action instanceof Ask ask) {
+            behavior.sideEffects()
+                    .attachToWrite(
+                            new OutgoingMessage(0, ask.to(), ask.message(), Integer.toString(next.turn())), newState);
+        } else if (next.awaited() == AwaitedInput.CALL && action instanceof Call call) {
+            startCallAfterCommit(call, newState);
         }
         WorkflowReminders reminders = new WorkflowReminders(host, write, previous, next);
-        reminders.comeBack(action, millis(), pauseMillis);
-        reminders.limit(limitOf(previous), limitOf(next), kept);
-        if (next.isOver()) {
-            watchers.replyAll(statusOf(after));
+        reminders.scheduleWakeup(action, nowMillis(), backoffMillis);
+        reminders.updateDeadlines(stepTimeout(previous), stepTimeout(next), retention);
+        if (next.isFinished()) {
+            endWaiters.replyAll(statusOf(newState));
         }
         return write;
     }
 
-    private void list(WorkflowStatus status, Duration time) {
-        StuckWorkflows stuck = behavior.stuck();
-        afterCommit(() -> stuck.add(self(), status, host.now(), time));
+    private void registerAsStuck(WorkflowStatus status, Duration ttl) {
+        StuckWorkflows stuckWorkflows = behavior.stuckWorkflows();
+        runAfterCommit(() -> stuckWorkflows.add(workflowName(), status, host.now(), ttl));
     }
 
     /** Outlasts the next attempt, which renews the entry. */
-    private static Duration listingTime(long pauseMillis) {
-        return Duration.ofMillis(pauseMillis).multipliedBy(2).plusMinutes(2);
+    private static Duration stuckEntryTtl(long backoffMillis) {
+        return Duration.ofMillis(backoffMillis).multipliedBy(2).plusMinutes(2);
     }
 
     /** Runs an action once the handler's write has committed, or when the handler returns if it writes nothing. */
-    private void afterCommit(Runnable action) {
-        behavior.turn().request(new Output.Send(action));
+    private void runAfterCommit(Runnable action) {
+        behavior.sideEffects().addOutput(new BehaviorOutput.Send(action));
     }
 
-    private @Nullable Duration limitOf(Progress at) {
-        StepDefinition<P, ?> step = at.phase() == Phase.RUNNING ? steps.get(at.step()) : null;
-        return step == null ? null : step.within();
+    private @Nullable Duration stepTimeout(SagaProgress progress) {
+        StepDefinition<P, ?> step = progress.phase() == SagaPhase.RUNNING ? steps.get(progress.step()) : null;
+        return step == null ? null : step.timeout();
     }
 
     /** Starts a call after the write that leads to it has committed. */
-    private void begin(Call call, Run<P> run) {
-        behavior.turn().request(new Output.Pipe(pipe -> {
-            abandonAttempt();
-            WorkflowAttempt next =
-                    new WorkflowAttempt(host, keyOf(run), run.progress(), pipe, this::results, this::retrySoon);
-            attempt = next;
-            call.start().accept(next);
+    private void startCallAfterCommit(Call call, WorkflowState<P> state) {
+        behavior.sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> {
+            abandonCurrentAttempt();
+            ServiceCallAttempt newAttempt = new ServiceCallAttempt(
+                    host, idempotencyKey(state), state.progress(), pipe, this::stepResults, this::sendRetryToSelf);
+            currentAttempt = newAttempt;
+            call.start().accept(newAttempt);
         }));
     }
 
-    private void abandonAttempt() {
-        if (attempt != null) {
-            attempt.abandon();
-            attempt = null;
+    private void abandonCurrentAttempt() {
+        if (currentAttempt != null) {
+            currentAttempt.abandon();
+            currentAttempt = null;
         }
     }
 
     /** Sends {@link Workflow#retry} to the workflow, which may have been passivated. Thread safe. */
-    private void retrySoon() {
+    private void sendRetryToSelf() {
         try {
             host.self().tell(Workflow.<W, P>retry());
         } catch (EntityException unsent) { // the next reminder or redelivery has the same effect
-            LOG.debug("Failed to wake up {}: [{}]", self(), unsent.toString());
+            LOG.debug("Failed to send a retry request to workflow {}: [{}]", workflowName(), unsent.toString());
         }
     }
 
-    private String keyOf(Run<P> run) {
-        return run.callKey(self().type(), behavior.id());
+    private String idempotencyKey(WorkflowState<P> state) {
+        return state.idempotencyKey(workflowName().type(), behavior.id());
     }
 
-    private StepResults results() {
-        return behavior.stuck().results();
+    private StepResults stepResults() {
+        return behavior.stuckWorkflows().stepResults();
     }
 
-    private WorkflowCode code() {
-        return Objects.requireNonNull(code);
+    private StepInvoker invoker() {
+        return Objects.requireNonNull(invoker);
     }
 
     private WorkflowSignals signals() {
@@ -563,44 +596,46 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
     }
 
     public WorkflowStatus status() {
-        return statusOf(run());
+        return statusOf(storedState());
     }
 
-    private EntityName self() {
-        return new EntityName(WireNames.of(host.type()), behavior.id());
+    private EntityName workflowName() {
+        return new EntityName(WireNames.nameOf(host.workflowClass()), behavior.id());
     }
 
-    private WorkflowStatus statusOf(Run<P> run) {
-        Progress at = run.progress();
-        boolean isUnknown = isUnknown(at);
-        String reason = isUnknown ? Saga.missing(at.step()) : at.trouble().isEmpty() ? at.undoBecause() : at.trouble();
-        WorkflowStatus.Phase phase = isUnknown || at.isStuck()
+    private WorkflowStatus statusOf(WorkflowState<P> state) {
+        SagaProgress progress = state.progress();
+        boolean isStepMissing = isStepMissing(progress);
+        String reason = isStepMissing
+                ? Saga.missingStepReason(progress.step())
+                : progress.trouble().isEmpty() ? progress.undoBecause() : progress.trouble();
+        WorkflowStatus.Phase phase = isStepMissing || progress.isStuck()
                 ? WorkflowStatus.Phase.STUCK
-                : WorkflowStatus.Phase.valueOf(at.phase().name());
-        if (phase == WorkflowStatus.Phase.RUNNING && !at.undoBecause().isEmpty()) {
+                : WorkflowStatus.Phase.valueOf(progress.phase().name());
+        if (phase == WorkflowStatus.Phase.RUNNING && !progress.undoBecause().isEmpty()) {
             phase = WorkflowStatus.Phase.UNDOING;
         } else if (phase == WorkflowStatus.Phase.RUNNING
-                && (at.awaited() == Awaited.TIME || at.awaited() == Awaited.VALUE)) {
+                && (progress.awaited() == AwaitedInput.TIME || progress.awaited() == AwaitedInput.VALUE)) {
             phase = WorkflowStatus.Phase.WAITING;
         }
-        return new WorkflowStatus(phase, at.step(), Instant.ofEpochMilli(at.sinceMillis()), reason);
+        return new WorkflowStatus(phase, progress.step(), Instant.ofEpochMilli(progress.sinceMillis()), reason);
     }
 
     /** Whether it is at a step that this release does not have. */
-    private boolean isUnknown(Progress at) {
-        return !at.step().isEmpty() && !steps.containsKey(at.step());
+    private boolean isStepMissing(SagaProgress progress) {
+        return !progress.step().isEmpty() && !steps.containsKey(progress.step());
     }
 
-    private List<StepRule> rules() {
-        return steps.values().stream().map(StepDefinition::rule).toList();
+    private List<StepPolicy> stepPolicies() {
+        return steps.values().stream().map(StepDefinition::toPolicy).toList();
     }
 
-    private long millis() {
+    private long nowMillis() {
         return host.now().toEpochMilli();
     }
 
     @SuppressWarnings("unchecked") // what is stored for a workflow is only made here
-    private Run<P> run() {
-        return (Run<P>) behavior.state();
+    private WorkflowState<P> storedState() {
+        return (WorkflowState<P>) behavior.state();
     }
 }

@@ -3,11 +3,11 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.delivery.Reminders;
-import dev.muster.sharding.request.RequestKey;
-import dev.muster.sharding.saga.Phase;
-import dev.muster.sharding.saga.Progress;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * and receives the signal this way.
  */
 record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
-    private static final String PREFIX = "workflow: signal ";
+    private static final String REMINDER_NAME_PREFIX = "workflow: signal ";
     private static final long MIN_REDELIVERY_MILLIS = 10_000;
     private static final long MAX_REDELIVERY_MILLIS = 3_600_000;
 
-    boolean has(String step) {
+    boolean hasSignal(String stepName) {
         Reminders stored = reminders.get();
-        return stored != null && stored.size() > 0 && stored.has(nameOf(step));
+        return stored != null && stored.size() > 0 && stored.contains(reminderName(stepName));
     }
 
     /**
@@ -38,57 +38,57 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
      *
      * @throws RuntimeException if this release cannot read it
      */
-    Object read(String step) {
-        return protocol.request(find(step).request());
+    Object readSignal(String stepName) {
+        return protocol.decodeRequest(findReminder(stepName).request());
     }
 
     /** Returns whether a signal is the stored one, delivered by its reminder. */
-    boolean isRedelivery(String step, Object signal, long nowMillis) {
+    boolean isRedelivery(String stepName, Object signal, long nowMillis) {
         try {
-            return find(step).dueMillis() <= nowMillis
-                    && protocol.request(read(step)).equals(protocol.request(signal));
+            return findReminder(stepName).dueMillis() <= nowMillis
+                    && protocol.encodeRequest(readSignal(stepName)).equals(protocol.encodeRequest(signal));
         } catch (RuntimeException unreadable) {
             return false;
         }
     }
 
-    void store(Persisted<?> write, String step, Request<?, ?> signal, long waitedMillis) {
+    void storeSignal(Persisted<?> write, String stepName, Request<?, ?> signal, long waitedMillis) {
         long delayMillis = Math.max(MIN_REDELIVERY_MILLIS, Math.min(waitedMillis, MAX_REDELIVERY_MILLIS));
-        write.remind(nameOf(step), Duration.ofMillis(delayMillis), signal);
+        write.remind(reminderName(stepName), Duration.ofMillis(delayMillis), signal);
     }
 
     /** Deletes the signals of steps that are done or will not be reached. */
-    void deleteObsolete(Persisted<?> write, Progress next) {
+    void deleteObsoleteSignals(Persisted<?> write, SagaProgress progress) {
         Reminders stored = reminders.get();
         if (stored == null) {
             return;
         }
         for (Reminder reminder : stored.all()) {
             String name = reminder.name();
-            if (name.startsWith(PREFIX)
-                    && (next.phase() != Phase.RUNNING
-                            || next.done().stream()
-                                    .anyMatch(step -> nameOf(step).equals(name)))) {
+            if (name.startsWith(REMINDER_NAME_PREFIX)
+                    && (progress.phase() != SagaPhase.RUNNING
+                            || progress.done().stream()
+                                    .anyMatch(stepName -> reminderName(stepName).equals(name)))) {
                 write.cancelReminder(name);
             }
         }
     }
 
-    private Reminder find(String step) {
+    private Reminder findReminder(String stepName) {
         Reminders stored = reminders.get();
         if (stored != null) {
             for (Reminder reminder : stored.all()) {
-                if (reminder.name().equals(nameOf(step))) {
+                if (reminder.name().equals(reminderName(stepName))) {
                     return reminder;
                 }
             }
         }
-        throw new AssertionError("no signal is stored for the step [" + step + "]");
+        throw new AssertionError("no signal is stored for the step [" + stepName + "]");
     }
 
-    private static String nameOf(String step) {
-        return PREFIX.length() + step.length() <= RequestKey.LONGEST
-                ? PREFIX + step
-                : PREFIX + UUID.nameUUIDFromBytes(step.getBytes(StandardCharsets.UTF_8));
+    private static String reminderName(String stepName) {
+        return REMINDER_NAME_PREFIX.length() + stepName.length() <= IdempotencyKey.MAX_LENGTH
+                ? REMINDER_NAME_PREFIX + stepName
+                : REMINDER_NAME_PREFIX + UUID.nameUUIDFromBytes(stepName.getBytes(StandardCharsets.UTF_8));
     }
 }

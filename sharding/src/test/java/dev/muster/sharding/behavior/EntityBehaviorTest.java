@@ -16,9 +16,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EntityBehaviorTest {
-    private static final References NOBODY = new References() {
+    private static final EntityEnvironment NOBODY = new EntityEnvironment() {
         @Override
-        public <T extends Entity<T>> EntityRef<T> to(Class<T> type, String id, EntityBehavior sender) {
+        public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
             throw new IllegalArgumentException("nobody else is here");
         }
 
@@ -28,7 +28,7 @@ class EntityBehaviorTest {
         }
 
         @Override
-        public Object worker() {
+        public Object currentThread() {
             return Thread.currentThread();
         }
     };
@@ -51,72 +51,74 @@ class EntityBehaviorTest {
     record Erase() {}
 
     EntityBehaviorTest() {
-        behavior.remember(0, (state, event) -> {
+        behavior.initEventSourced(0, (state, event) -> {
             if (event.equals(13)) {
                 throw new IllegalArgumentException("unlucky");
             }
             return (int) state + (int) event;
         });
         behavior.handlers()
-                .add(
+                .addRequestHandler(
                         Add.class,
                         add -> new Effect.Write<Integer, String>(
                                 List.of(((Add) add).by(), ((Add) add).by()), total -> "now " + total));
-        behavior.handlers().add(Fetch.class, fetch -> {
-            behavior.turn().request(new Output.Schedule("later", Duration.ofSeconds(1), fetch));
+        behavior.handlers().addRequestHandler(Fetch.class, fetch -> {
+            behavior.sideEffects().addOutput(new BehaviorOutput.Schedule("later", Duration.ofSeconds(1), fetch));
             return new Effect.Reply<>(behavior.state());
         });
-        behavior.handlers().add(Fail.class, fail -> {
+        behavior.handlers().addRequestHandler(Fail.class, fail -> {
             say("never");
-            behavior.turn().request(new Output.Schedule("later", Duration.ofSeconds(1), fail));
+            behavior.sideEffects().addOutput(new BehaviorOutput.Schedule("later", Duration.ofSeconds(1), fail));
             throw new IllegalStateException("no");
         });
-        behavior.handlers().add(Pipes.class, pipes -> {
+        behavior.handlers().addRequestHandler(Pipes.class, pipes -> {
             for (int i = 0; i < ((Pipes) pipes).count(); i++) {
-                behavior.turn().request(new Output.Pipe(home -> {}));
+                behavior.sideEffects().addOutput(new BehaviorOutput.Pipe(home -> {}));
             }
             return new Effect.Done();
         });
-        behavior.handlers().add(Tells.class, tells -> {
+        behavior.handlers().addRequestHandler(Tells.class, tells -> {
             say("added " + ((Tells) tells).by());
-            behavior.turn().request(new Output.Schedule("later", Duration.ofSeconds(1), tells));
-            behavior.turn().request(new Output.Pipe(home -> {}));
+            behavior.sideEffects().addOutput(new BehaviorOutput.Schedule("later", Duration.ofSeconds(1), tells));
+            behavior.sideEffects().addOutput(new BehaviorOutput.Pipe(home -> {}));
             return new Effect.Write<Integer, String>(List.of(((Tells) tells).by()), total -> {
                 say("total " + total);
                 return "now " + total;
             });
         });
-        behavior.handlers().add(Careless.class, careless -> {
-            behavior.turn().persists();
+        behavior.handlers().addRequestHandler(Careless.class, careless -> {
+            behavior.sideEffects().markWriteStarted();
             return new Effect.Done();
         });
-        behavior.handlers().add(Erase.class, erase -> {
-            behavior.turn().persists();
+        behavior.handlers().addRequestHandler(Erase.class, erase -> {
+            behavior.sideEffects().markWriteStarted();
             return new Effect.Forget<Integer, String>(total -> "it was " + total);
         });
         behavior.open("t1", NOBODY);
     }
 
     @Test
-    void a_write_changes_the_state_and_answers_only_once_it_is_stored() {
-        assertThat(behavior.receive(new Add(2))).containsExactly(new Output.Persist(List.of(2, 2)));
+    void a_write_changes_the_state_and_replies_only_after_the_commit() {
+        assertThat(behavior.receive(new Add(2))).containsExactly(new BehaviorOutput.Persist(List.of(2, 2)));
         assertThat(behavior.state()).isEqualTo(0);
 
-        assertThat(behavior.written()).containsExactly(new Output.Reply("now 4"));
+        assertThat(behavior.onWriteCommitted()).containsExactly(new BehaviorOutput.Reply("now 4"));
         assertThat(behavior.state()).isEqualTo(4);
     }
 
     @Test
-    void what_a_handler_asked_for_comes_before_its_answer() {
+    void side_effects_come_before_the_reply() {
         assertThat(behavior.receive(new Fetch()))
-                .containsExactly(new Output.Schedule("later", Duration.ofSeconds(1), new Fetch()), new Output.Reply(0));
+                .containsExactly(
+                        new BehaviorOutput.Schedule("later", Duration.ofSeconds(1), new Fetch()),
+                        new BehaviorOutput.Reply(0));
     }
 
     @Test
-    void what_a_handler_sends_and_asks_for_waits_until_its_write_is_stored() {
-        assertThat(behavior.receive(new Tells(5))).containsExactly(new Output.Persist(List.of(5)));
+    void messages_and_side_effects_wait_until_the_write_commits() {
+        assertThat(behavior.receive(new Tells(5))).containsExactly(new BehaviorOutput.Persist(List.of(5)));
 
-        List<Output> outputs = behavior.written();
+        List<BehaviorOutput> outputs = behavior.onWriteCommitted();
 
         assertThat(outputs)
                 .extracting(output -> output.getClass().getSimpleName())
@@ -127,25 +129,26 @@ class EntityBehaviorTest {
     }
 
     @Test
-    void what_is_sent_while_the_entity_is_not_at_work_leaves_at_once() {
+    void a_message_sent_outside_a_handler_is_not_deferred() {
         say("a callback");
 
         assertThat(left).containsExactly("a callback");
     }
 
     @Test
-    void an_entity_may_say_goodbye_as_it_leaves_memory() {
+    void on_passivate_may_send_messages() {
         letGo(behavior.passivate());
 
         assertThat(left).containsExactly("goodbye");
     }
 
     @Test
-    void a_failing_handler_leaves_nothing_but_its_failure() {
+    void a_failing_handler_outputs_only_its_failure() {
         assertThat(behavior.receive(new Fail()))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Output.Fail.class, failed -> assertThat(failed.cause()).hasMessage("no"));
+                        BehaviorOutput.Fail.class,
+                        failed -> assertThat(failed.cause()).hasMessage("no"));
 
         assertThat(behavior.receive(new Fetch())).hasSize(2);
         assertThat(left).isEmpty();
@@ -153,7 +156,7 @@ class EntityBehaviorTest {
 
     @Test
     void an_event_that_cannot_be_applied_is_not_written() {
-        assertThat(behavior.receive(new Add(13))).singleElement().isInstanceOf(Output.Fail.class);
+        assertThat(behavior.receive(new Add(13))).singleElement().isInstanceOf(BehaviorOutput.Fail.class);
         assertThat(behavior.state()).isEqualTo(0);
     }
 
@@ -162,79 +165,82 @@ class EntityBehaviorTest {
         assertThat(behavior.receive("what?"))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Output.Fail.class,
+                        BehaviorOutput.Fail.class,
                         failed -> assertThat(failed.cause()).hasMessage("Total has no handler for String"));
     }
 
     @Test
-    void a_snapshot_and_events_make_the_state() {
-        behavior.restore(100);
-        behavior.recover(7);
+    void recovers_the_state_from_a_snapshot_and_events() {
+        behavior.restoreState(100);
+        behavior.replayEvent(7);
 
         assertThat(behavior.state()).isEqualTo(107);
     }
 
     @Test
-    void a_timer_longer_than_its_host_can_keep_is_refused() {
+    void rejects_a_timer_delay_above_the_maximum() {
         assertThatExceptionOfType(IllegalArgumentException.class)
-                .isThrownBy(() -> behavior.turn().request(new Output.Repeat("k", Duration.ofDays(101), new Fetch())))
+                .isThrownBy(() -> behavior.sideEffects()
+                        .addOutput(new BehaviorOutput.Repeat("k", Duration.ofDays(101), new Fetch())))
                 .withMessageContaining("at most 100 days");
     }
 
     @Test
-    void handlers_are_declared_in_the_constructor_or_not_at_all() {
+    void handlers_can_only_be_registered_in_the_constructor() {
         assertThatIllegalStateException()
-                .isThrownBy(() -> behavior.handlers().add(String.class, text -> new Effect.Reply<>(text)))
+                .isThrownBy(() -> behavior.handlers().addRequestHandler(String.class, text -> new Effect.Reply<>(text)))
                 .withMessageContaining("must be called in the constructor");
     }
 
     @Test
-    void a_saved_state_is_the_state_once_it_is_stored() {
+    void a_saved_state_becomes_current_after_the_commit() {
         EntityBehavior keeper = new EntityBehavior("Keeper", () -> {}, () -> {});
-        keeper.keep(1);
+        keeper.initDurableState(1);
         keeper.handlers()
-                .add(Add.class, add -> new Effect.Save<Integer, String>(((Add) add).by(), state -> "kept " + state));
+                .addRequestHandler(
+                        Add.class, add -> new Effect.Save<Integer, String>(((Add) add).by(), state -> "kept " + state));
         keeper.open("k", NOBODY);
 
-        assertThat(keeper.receive(new Add(5))).containsExactly(new Output.Save(5));
+        assertThat(keeper.receive(new Add(5))).containsExactly(new BehaviorOutput.Save(5));
         assertThat(keeper.state()).isEqualTo(1);
-        assertThat(keeper.written()).containsExactly(new Output.Reply("kept 5"));
+        assertThat(keeper.onWriteCommitted()).containsExactly(new BehaviorOutput.Reply("kept 5"));
         assertThat(keeper.state()).isEqualTo(5);
     }
 
     @Test
-    void who_has_an_entity_erased_gets_what_the_reply_makes_of_its_last_state() {
-        behavior.restore(7);
+    void the_reply_to_an_erasure_is_computed_from_the_last_state() {
+        behavior.restoreState(7);
 
-        assertThat(behavior.receive(new Erase())).containsExactly(new Output.Forget());
-        assertThat(behavior.written()).containsExactly(new Output.Reply("it was 7"));
+        assertThat(behavior.receive(new Erase())).containsExactly(new BehaviorOutput.Erase());
+        assertThat(behavior.onWriteCommitted()).containsExactly(new BehaviorOutput.Reply("it was 7"));
     }
 
     @Test
-    void what_cannot_be_stored_yet_leaves_no_trace() {
+    void a_discarded_write_has_no_effect() {
         assertThat(behavior.receive(new Add(2))).hasSize(1);
-        behavior.withdraw();
+        behavior.discardPendingWrite();
         assertThat(behavior.state()).isEqualTo(0);
-        assertThat(behavior.receive(new Add(3))).containsExactly(new Output.Persist(List.of(3, 3)));
+        assertThat(behavior.receive(new Add(3))).containsExactly(new BehaviorOutput.Persist(List.of(3, 3)));
 
-        assertThat(behavior.receive(new Tells(2))).containsExactly(new Output.Persist(List.of(2)));
-        assertThat(behavior.hasPipes()).isTrue();
-        behavior.withdraw();
-        assertThat(behavior.hasPipes()).isFalse();
-        behavior.awaitPipe();
-        assertThat(behavior.hasPipes()).isTrue();
+        assertThat(behavior.receive(new Tells(2))).containsExactly(new BehaviorOutput.Persist(List.of(2)));
+        assertThat(behavior.hasPendingPipes()).isTrue();
+        behavior.discardPendingWrite();
+        assertThat(behavior.hasPendingPipes()).isFalse();
+        behavior.markPipePendingAgain();
+        assertThat(behavior.hasPendingPipes()).isTrue();
     }
 
     @Test
-    void with_too_many_pipes_it_takes_no_request_of_others_until_one_has_come_home() {
-        assertThat(behavior.receive(new Pipes(EntityBehavior.MOST_PIPES - 1))).hasSize(EntityBehavior.MOST_PIPES);
-        assertThat(behavior.refusal()).isNull();
+    void is_overloaded_at_the_pipe_limit_until_a_pipe_completes() {
+        assertThat(behavior.receive(new Pipes(EntityBehavior.MAX_PENDING_PIPES - 1)))
+                .hasSize(EntityBehavior.MAX_PENDING_PIPES);
+        assertThat(behavior.overloadReason()).isNull();
 
         assertThat(behavior.receive(new Pipes(1))).hasSize(2);
-        assertThat(behavior.refusal()).isEqualTo("Total [t1] has 1000 pipes under way");
+        assertThat(behavior.overloadReason()).isEqualTo("Total [t1] has 1000 pending pipes");
 
         assertThat(behavior.receivePiped(Fetch::new)).hasSize(2);
-        assertThat(behavior.refusal()).isNull();
+        assertThat(behavior.overloadReason()).isNull();
     }
 
     @Test
@@ -242,7 +248,7 @@ class EntityBehaviorTest {
         assertThat(behavior.receive(new Careless()))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Output.Fail.class,
+                        BehaviorOutput.Fail.class,
                         failed -> assertThat(failed.cause())
                                 .hasMessageStartingWith(
                                         "the handler of Careless in Total called persist(...), save(...) or forget()"));
@@ -257,29 +263,29 @@ class EntityBehaviorTest {
         assertThat(behavior.receivePiped(() -> {
                     throw unusual;
                 }))
-                .containsExactly(new Output.Fail(unusual));
+                .containsExactly(new BehaviorOutput.Fail(unusual));
         OutOfMemoryError tooLarge = new OutOfMemoryError("Requested array size exceeds VM limit");
         assertThat(behavior.receivePiped(() -> {
                     throw tooLarge;
                 }))
-                .containsExactly(new Output.Fail(tooLarge));
+                .containsExactly(new BehaviorOutput.Fail(tooLarge));
     }
 
     private void say(String text) {
         Runnable message = () -> left.add(text);
-        if (!behavior.holds(message)) {
+        if (!behavior.tryDeferSend(message)) {
             message.run();
         }
     }
 
-    private static void letGo(List<Output> outputs) {
+    private static void letGo(List<BehaviorOutput> outputs) {
         outputs.stream()
-                .filter(Output.Send.class::isInstance)
-                .forEach(send -> ((Output.Send) send).message().run());
+                .filter(BehaviorOutput.Send.class::isInstance)
+                .forEach(send -> ((BehaviorOutput.Send) send).message().run());
     }
 
     @Test
-    void references_are_there_once_the_entity_is_opened() {
+    void entity_references_are_available_after_construction() {
         EntityBehavior unopened = new EntityBehavior("Early", () -> {}, () -> {});
 
         assertThatIllegalStateException()

@@ -11,31 +11,32 @@ class StepResultsTest {
 
     @Test
     void the_first_result_of_a_step_wins() {
-        results.add("key", paid);
-        results.add("key", Result.refusal("already paid"));
-        results.expectLate("key");
+        results.addIfAbsent("key", paid);
+        results.addIfAbsent("key", Result.rejection("already paid"));
+        results.expectLateResult("key");
 
-        assertThat(results.addLate("key", Result.refusal("already paid"))).isFalse();
+        assertThat(results.addLateResult("key", Result.rejection("already paid")))
+                .isFalse();
         assertThat(results.get("key")).isSameAs(paid);
     }
 
     @Test
     void a_late_result_is_dropped_once_its_step_has_ended() {
-        results.expectLate("key");
+        results.expectLateResult("key");
         results.remove("key");
 
-        assertThat(results.addLate("key", paid)).isFalse();
+        assertThat(results.addLateResult("key", paid)).isFalse();
         assertThat(results.get("key")).isNull();
     }
 
     @Test
     void evicts_the_least_recently_used_result() {
         for (int index = 0; index < StepResults.MAX_ENTRIES; index++) {
-            results.add("key " + index, paid);
+            results.addIfAbsent("key " + index, paid);
         }
         results.get("key 0");
 
-        results.add("one more", paid);
+        results.addIfAbsent("one more", paid);
 
         assertThat(results.get("key 0")).isSameAs(paid);
         assertThat(results.get("key 1")).isNull();

@@ -130,19 +130,19 @@ class OrdinaryValuesTest {
 
     @ParameterizedTest
     @MethodSource("texts")
-    void a_value_travels_as_itself_and_as_the_key_of_a_map(Object value) {
+    void a_jdk_value_round_trips_as_a_value_and_as_a_map_key(Object value) {
         Class<?> type = value instanceof ZoneId && !(value instanceof ZoneOffset) ? ZoneId.class : value.getClass();
-        JavaType map = WireCodec.types().constructMapType(Map.class, type, type);
+        JavaType map = WireCodec.typeFactory().constructMapType(Map.class, type, type);
 
-        assertThat(there(WireCodec.types().constructType(type), value)).isEqualTo(value);
+        assertThat(there(WireCodec.typeFactory().constructType(type), value)).isEqualTo(value);
         assertThat(there(map, Map.of(value, value))).isEqualTo(Map.of(value, value));
     }
 
     @Test
-    void every_zone_and_every_locale_of_the_jdk_travels() {
+    void every_zone_and_locale_of_the_jdk_round_trips() {
         Instant now = Instant.parse("2026-10-25T01:30:00Z");
-        JavaType zoned = WireCodec.types().constructType(ZonedDateTime.class);
-        JavaType locale = WireCodec.types().constructType(Locale.class);
+        JavaType zoned = WireCodec.typeFactory().constructType(ZonedDateTime.class);
+        JavaType locale = WireCodec.typeFactory().constructType(Locale.class);
 
         assertThat(ZoneId.getAvailableZoneIds()).allSatisfy(id -> {
             ZonedDateTime there = now.atZone(ZoneId.of(id));
@@ -154,7 +154,7 @@ class OrdinaryValuesTest {
     }
 
     @Test
-    void optionals_and_constants_with_a_body_travel_wherever_they_stand() {
+    void optionals_and_enum_constants_with_a_body_round_trip_in_every_position() {
         Order full = new Order(
                 Optional.of("now"),
                 Optional.of(new Firm(Optional.of("A"))),
@@ -180,8 +180,10 @@ class OrdinaryValuesTest {
                 List.of(),
                 new Page<>(Plan.FREE, List.of()));
 
-        assertThat(there(WireCodec.types().constructType(Order.class), full)).isEqualTo(full);
-        assertThat(there(WireCodec.types().constructType(Order.class), empty)).isEqualTo(empty);
+        assertThat(there(WireCodec.typeFactory().constructType(Order.class), full))
+                .isEqualTo(full);
+        assertThat(there(WireCodec.typeFactory().constructType(Order.class), empty))
+                .isEqualTo(empty);
     }
 
     record WithNull(@Nullable String name, @Nullable Long count) {}
@@ -191,7 +193,7 @@ class OrdinaryValuesTest {
     record Without() {}
 
     @Test
-    void an_optional_is_the_same_as_its_value_or_null() {
+    void an_optional_is_encoded_as_its_value_or_null() {
         assertThat(describe(WithOptional.class))
                 .isEqualTo(describe(WithNull.class).replace("WithNull", "WithOptional"));
         assertThat(readAs(WithOptional.class, new WithNull("a", 3L)))
@@ -220,11 +222,12 @@ class OrdinaryValuesTest {
     record Places(Map<String, Integer> map) {}
 
     @Test
-    void a_null_among_the_keys_of_a_map_is_refused_in_plain_words() {
+    void a_null_map_key_is_rejected_with_a_clear_message() {
         Places places = new Places(Collections.singletonMap(null, 1));
 
         assertThatExceptionOfType(UnserializableMessage.class)
-                .isThrownBy(() -> new TypeCodec(WireCodec.types().constructType(Places.class), "Places").encode(places))
+                .isThrownBy(() ->
+                        new TypeCodec(WireCodec.typeFactory().constructType(Places.class), "Places").encode(places))
                 .withMessage("Places cannot be encoded: a map in it has null for a key");
     }
 
@@ -258,16 +261,16 @@ class OrdinaryValuesTest {
                 "'';         EUR; day is [], which is no LocalDate",
                 "2026-02-28; EU;  [EU], which is no Currency"
             })
-    void stored_text_that_means_nothing_is_named(String day, String currency, String message) {
+    void the_error_quotes_stored_text_that_cannot_be_parsed(String day, String currency, String message) {
         assertThatExceptionOfType(UnserializableMessage.class)
                 .isThrownBy(() -> readAs(Due.class, new StoredDue(day, Map.of(currency, 1L))))
                 .withMessageContaining(message);
     }
 
     @Test
-    void a_locale_that_has_no_standard_text_is_refused_before_it_is_sent() {
+    void a_locale_without_a_language_tag_is_rejected_before_it_is_sent() {
         assertThatExceptionOfType(UnserializableMessage.class)
-                .isThrownBy(() -> there(WireCodec.types().constructType(Locale.class), new Locale("de_DE")))
+                .isThrownBy(() -> there(WireCodec.typeFactory().constructType(Locale.class), new Locale("de_DE")))
                 .withMessageContaining("the locale [de_de] has no language tag; make it with Locale.forLanguageTag");
     }
 
@@ -296,21 +299,21 @@ class OrdinaryValuesTest {
                 "sorted;  has no natural order",
                 "texts;   java.util.Locale has no natural order"
             })
-    void what_cannot_travel_is_refused_however_deep_it_is(String component, String message) {
-        JavaType things = WireCodec.types().constructType(Things.class);
-        JavaType type = Component.of(Things.class).stream()
+    void an_unsupported_type_is_rejected_at_any_nesting_depth(String component, String message) {
+        JavaType things = WireCodec.typeFactory().constructType(Things.class);
+        JavaType type = Component.listOf(Things.class).stream()
                 .filter(each -> each.name().equals(component))
-                .map(each -> each.typeIn(things))
+                .map(each -> each.resolveType(things))
                 .findFirst()
                 .orElseThrow();
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new WireShape("Cart").describe(type, "component " + component + " of it"))
+                .isThrownBy(() -> new SchemaDescriber("Cart").describe(type, "component " + component + " of it"))
                 .withMessageContaining(message);
     }
 
     @Test
-    void the_refusal_says_what_can_travel() {
+    void the_error_lists_the_supported_types() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> describe(Thread.class))
                 .withMessage("it cannot be serialized: it is or contains java.lang.Thread; use records, enums, sealed"
@@ -342,7 +345,7 @@ class OrdinaryValuesTest {
     }
 
     @Test
-    void entities_take_answer_and_store_them() {
+    void entities_accept_return_and_store_jdk_values() {
         EntityKit<Account> account = EntityKit.of(Account::new, "a");
 
         assertThat(account.ask(new Account.Choose(Plan.PRO)).reply()).isEqualTo(Plan.PRO);
@@ -353,17 +356,19 @@ class OrdinaryValuesTest {
     }
 
     private static String describe(Class<?> type) {
-        WireShape shape = new WireShape("Cart");
-        return shape.describe(WireCodec.types().constructType(type), "it") + shape.parts() + shape.comparableParts();
+        SchemaDescriber shape = new SchemaDescriber("Cart");
+        return shape.describe(WireCodec.typeFactory().constructType(type), "it")
+                + shape.hashedLines()
+                + shape.comparableLines();
     }
 
     private static @Nullable Object there(JavaType type, Object value) {
-        new WireShape("Cart").describe(type, "it");
+        new SchemaDescriber("Cart").describe(type, "it");
         return new TypeCodec(type, "it").decode(new TypeCodec(type, "it").encode(value));
     }
 
     private static @Nullable Object readAs(Class<?> type, Object stored) {
-        Cbor bytes = new TypeCodec(WireCodec.types().constructType(stored.getClass()), "it").encode(stored);
-        return new TypeCodec(WireCodec.types().constructType(type), "it").decode(bytes);
+        Cbor bytes = new TypeCodec(WireCodec.typeFactory().constructType(stored.getClass()), "it").encode(stored);
+        return new TypeCodec(WireCodec.typeFactory().constructType(type), "it").decode(bytes);
     }
 }

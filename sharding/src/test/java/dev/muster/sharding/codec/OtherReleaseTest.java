@@ -20,9 +20,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** What one release reads of the requests of another. */
 @SuppressWarnings("SameNameButDifferent") // two releases have the same names
 class OtherReleaseTest {
-    private static final TypeProtocol OLD = new TypeProtocol(Old.class, Set.of(Old.Draw.class), new Upcasts());
+    private static final TypeProtocol OLD = new TypeProtocol(Old.class, Set.of(Old.Draw.class), new UpcastRegistry());
     private static final TypeProtocol NEW =
-            new TypeProtocol(New.class, Set.of(New.Draw.class, New.Erase.class), new Upcasts());
+            new TypeProtocol(New.class, Set.of(New.Draw.class, New.Erase.class), new UpcastRegistry());
     private static final New.Dot PLAIN =
             new New.Dot(7, false, 0, -0.0, new BigDecimal("0.00"), "", new byte[0], List.of(), Map.of());
 
@@ -75,7 +75,7 @@ class OtherReleaseTest {
     }
 
     @Test
-    void a_component_that_is_not_known_is_passed_over_when_its_value_says_nothing() {
+    void an_unknown_component_is_skipped_if_its_value_is_empty() {
         New.Dot withNulls = new New.Dot(7, false, 0, 0, null, null, new byte[0], List.of(), Map.of());
 
         assertThat(Stream.of(PLAIN, withNulls).map(dot -> read(new New.Draw(1, New.Color.RED, dot))))
@@ -97,8 +97,8 @@ class OtherReleaseTest {
 
     @ParameterizedTest
     @MethodSource("dotsWithMore")
-    void a_component_that_is_not_known_is_never_dropped_with_a_value(New.Dot dot) {
-        assertThatExceptionOfType(NotYet.class)
+    void an_unknown_component_with_a_value_is_never_dropped(New.Dot dot) {
+        assertThatExceptionOfType(ReleaseMismatchException.class)
                 .isThrownBy(() -> read(new New.Draw(1, New.Color.RED, dot)))
                 .withMessageMatching(
                         "Old.Draw cannot be decoded: Old.Dot has no component \\[\\w+], " + "which has a value");
@@ -114,25 +114,25 @@ class OtherReleaseTest {
 
     @ParameterizedTest
     @MethodSource("unknown")
-    void a_request_constant_member_or_number_that_is_not_known_may_be_later(Request<New, ?> request) {
-        assertThatExceptionOfType(NotYet.class).isThrownBy(() -> read(request));
+    void an_unknown_request_constant_subtype_or_number_is_a_release_mismatch(Request<New, ?> request) {
+        assertThatExceptionOfType(ReleaseMismatchException.class).isThrownBy(() -> read(request));
     }
 
     @Test
-    void what_a_constructor_refuses_is_no_matter_of_the_release() {
+    void a_value_that_a_constructor_rejects_is_not_a_release_mismatch() {
         assertThatExceptionOfType(UnserializableMessage.class)
                 .isThrownBy(() -> read(new New.Draw(-1, New.Color.RED, PLAIN)))
                 .withMessageContaining("width must not be negative, was -1");
     }
 
     @Test
-    void a_component_that_the_sender_does_not_know_has_no_value() {
-        New.Draw read = (New.Draw) NEW.request(OLD.request(new Old.Draw(1, Old.Color.RED, new Old.Dot(7))));
+    void a_component_that_the_sender_lacks_is_read_as_empty() {
+        New.Draw read = (New.Draw) NEW.decodeRequest(OLD.encodeRequest(new Old.Draw(1, Old.Color.RED, new Old.Dot(7))));
 
         assertThat(read.shape()).isEqualTo(new New.Dot(7, false, 0, 0, null, null, null, null, null));
     }
 
     private static Object read(Request<New, ?> request) {
-        return OLD.request(NEW.request(request));
+        return OLD.decodeRequest(NEW.encodeRequest(request));
     }
 }

@@ -11,8 +11,8 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.release.Contradictions;
-import dev.muster.sharding.schema.Forms;
+import dev.muster.sharding.release.ProtocolConflicts;
+import dev.muster.sharding.schema.EntitySchema;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -81,16 +81,17 @@ class RequestVersionsTest {
     }
 
     @Test
-    void an_earlier_form_reaches_the_handler_of_the_present_one() {
-        Encoded stored = FIRST.request(new First.Credit(3));
+    void a_legacy_version_reaches_the_handler_of_the_current_one() {
+        EncodedValue stored = FIRST.encodeRequest(new First.Credit(3));
 
-        assertThat(SECOND.request(stored)).isEqualTo(new Second.Credit(300, "EUR"));
+        assertThat(SECOND.decodeRequest(stored)).isEqualTo(new Second.Credit(300, "EUR"));
         assertThat(SECOND.requestClass(stored)).isEqualTo(Second.Credit.class);
     }
 
     @Test
     void releases_with_different_versions_of_a_request_can_serve_together() {
-        assertThat(Contradictions.between(FIRST.entries(), SECOND.entries())).isEmpty();
+        assertThat(ProtocolConflicts.findBetween(FIRST.protocolLines(), SECOND.protocolLines()))
+                .isEmpty();
     }
 
     @Test
@@ -99,14 +100,14 @@ class RequestVersionsTest {
             throw new StackOverflowError();
         });
 
-        assertThatThrownBy(() -> throwing.request(FIRST.request(new First.Credit(3))))
+        assertThatThrownBy(() -> throwing.decodeRequest(FIRST.encodeRequest(new First.Credit(3))))
                 .isInstanceOf(UnserializableMessage.class)
                 .hasMessageContaining("upcastRequest(...) for [Credit] of Shop threw java.lang.StackOverflowError");
     }
 
     @Test
     void an_upcast_that_returns_null_is_contained() {
-        assertThatThrownBy(() -> second(old -> null).request(FIRST.request(new First.Credit(3))))
+        assertThatThrownBy(() -> second(old -> null).decodeRequest(FIRST.encodeRequest(new First.Credit(3))))
                 .isInstanceOf(UnserializableMessage.class)
                 .hasMessageContaining("returned null");
     }
@@ -115,17 +116,17 @@ class RequestVersionsTest {
     void a_downcast_needs_its_upcast() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> TestProtocols.of(EntityType.of(OneWay.class, OneWay::new)))
-                .withMessageContaining("declare upcastRequest(...) for the way back");
+                .withMessageContaining("declare upcastRequest(...) for the reverse conversion");
     }
 
     @Test
-    void a_new_version_is_stored_in_its_earlier_form_only_while_the_former_release_has_to_read_it() {
+    void a_request_is_stored_downcast_only_while_the_previous_release_must_read_it() {
         Second.Credit credit = new Second.Credit(300, "EUR");
 
-        Encoded beside = besideFirst().request(SECOND, credit, SECOND.request(credit));
-        Encoded alone = new Rollout().request(SECOND, credit, SECOND.request(credit));
+        EncodedValue beside = besideFirst().chooseRequestEncoding(SECOND, credit, SECOND.encodeRequest(credit));
+        EncodedValue alone = new RolloutGuard().chooseRequestEncoding(SECOND, credit, SECOND.encodeRequest(credit));
 
-        assertThat(FIRST.request(beside)).isEqualTo(new First.Credit(3));
+        assertThat(FIRST.decodeRequest(beside)).isEqualTo(new First.Credit(3));
         assertThat(alone.name()).isEqualTo("Credit@2");
     }
 
@@ -137,46 +138,46 @@ class RequestVersionsTest {
     @Test
     void a_request_waits_if_a_new_component_has_a_value() {
         assertThatThrownBy(() -> store(new Second.Ship(Second.Speed.NORMAL, "fragile")))
-                .isInstanceOf(NotYet.class)
+                .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("the component note in the request Ship of Shop");
     }
 
     @Test
     void a_request_waits_if_it_has_a_new_constant() {
         assertThatThrownBy(() -> store(new Second.Ship(Second.Speed.EXPRESS, "")))
-                .isInstanceOf(NotYet.class)
+                .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("EXPRESS of Speed in the request Ship of Shop");
     }
 
     @Test
     void a_message_to_a_new_type_waits_only_if_the_former_release_may_host_its_sender() {
-        Encoded message = SECOND.request(new Second.Refund());
+        EncodedValue message = SECOND.encodeRequest(new Second.Refund());
 
         assertThatThrownBy(() -> besideFirst().requireReadableRequest("Shop", "Bank", message))
-                .isInstanceOf(NotYet.class)
+                .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("a message to the entity type Bank");
         assertThatNoException().isThrownBy(() -> besideFirst().requireReadableRequest("Bank", "Bank", message));
     }
 
     @Test
     void a_reply_with_a_new_constant_waits_only_if_the_former_release_has_the_request() {
-        Cbor express = SECOND.reply(Second.Ship.class, Second.Speed.EXPRESS);
+        Cbor express = SECOND.encodeReply(Second.Ship.class, Second.Speed.EXPRESS);
 
         assertThatThrownBy(() -> besideFirst().requireReadableReply(SECOND, Second.Ship.class, express))
-                .isInstanceOf(NotYet.class)
+                .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("EXPRESS of Speed in the reply to Ship of Shop");
         assertThatNoException()
                 .isThrownBy(() -> besideFirst().requireReadableReply(SECOND, Second.Refund.class, express));
     }
 
     private static void store(Object request) {
-        besideFirst().requireReadableRequest("Shop", "Shop", SECOND.request(request));
+        besideFirst().requireReadableRequest("Shop", "Shop", SECOND.encodeRequest(request));
     }
 
-    private static Rollout besideFirst() {
-        Map<String, Forms> own = Map.of("Shop", SECOND.forms());
-        Rollout rollout = new Rollout();
-        rollout.setOtherReleases(List.of(new OtherRelease(own, Map.of("Shop", FIRST.forms()))));
+    private static RolloutGuard besideFirst() {
+        Map<String, EntitySchema> own = Map.of("Shop", SECOND.schema());
+        RolloutGuard rollout = new RolloutGuard();
+        rollout.setOtherReleases(List.of(new OtherRelease(own, Map.of("Shop", FIRST.schema()))));
         return rollout;
     }
 

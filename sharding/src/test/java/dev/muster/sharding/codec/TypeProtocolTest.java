@@ -36,7 +36,7 @@ class TypeProtocolTest {
             Map.of(7, Set.of("x")),
             List.of(new Leaf(null), new Node(new Leaf("l"), new Leaf("r"))));
 
-    private final TypeProtocol protocol = new TypeProtocol(Zoo.class, Set.of(Full.class), new Upcasts());
+    private final TypeProtocol protocol = new TypeProtocol(Zoo.class, Set.of(Full.class), new UpcastRegistry());
 
     public static final class Zoo extends Entity<Zoo> {}
 
@@ -62,9 +62,9 @@ class TypeProtocolTest {
             implements Request<Zoo, List<Tree>> {}
 
     @Test
-    void every_kind_of_value_survives_the_wire() {
-        assertThat(protocol.request(protocol.request(FULL))).isEqualTo(FULL);
-        assertThat(protocol.reply(Full.class, protocol.reply(Full.class, FULL.trees())))
+    void every_kind_of_value_round_trips() {
+        assertThat(protocol.decodeRequest(protocol.encodeRequest(FULL))).isEqualTo(FULL);
+        assertThat(protocol.decodeReply(Full.class, protocol.encodeReply(Full.class, FULL.trees())))
                 .isEqualTo(FULL.trees());
     }
 
@@ -80,19 +80,19 @@ class TypeProtocolTest {
     }
 
     @Test
-    void a_record_is_its_components_whatever_other_methods_it_has() {
-        TypeProtocol paying = new TypeProtocol(Zoo.class, Set.of(Paid.class), new Upcasts());
-        Encoded encoded = paying.request(new Paid(1200, true));
+    void only_the_components_of_a_record_are_encoded() {
+        TypeProtocol paying = new TypeProtocol(Zoo.class, Set.of(Paid.class), new UpcastRegistry());
+        EncodedValue encoded = paying.encodeRequest(new Paid(1200, true));
 
-        assertThat(paying.request(encoded)).isEqualTo(new Paid(1200, true));
+        assertThat(paying.decodeRequest(encoded)).isEqualTo(new Paid(1200, true));
         assertThat(new String(encoded.cbor().bytes(), StandardCharsets.ISO_8859_1))
                 .contains("cents", "isLate")
                 .doesNotContain("EUR", "due");
     }
 
     @Test
-    void no_class_name_travels() {
-        byte[] bytes = protocol.request(FULL).cbor().bytes();
+    void class_names_are_never_encoded() {
+        byte[] bytes = protocol.encodeRequest(FULL).cbor().bytes();
 
         assertThat(new String(bytes, StandardCharsets.ISO_8859_1))
                 .contains("@type")
@@ -101,31 +101,31 @@ class TypeProtocolTest {
     }
 
     @Test
-    void a_type_outside_the_family_is_refused() {
-        byte[] bytes = protocol.request(FULL).cbor().bytes();
+    void a_type_outside_the_sealed_hierarchy_is_rejected() {
+        byte[] bytes = protocol.encodeRequest(FULL).cbor().bytes();
         for (int at = 0; at + 4 < bytes.length; at++) {
             if (new String(bytes, at, 4, StandardCharsets.ISO_8859_1).equals("Leaf")) {
                 bytes[at] = 'X';
             }
         }
 
-        assertThatExceptionOfType(NotYet.class)
-                .isThrownBy(() -> protocol.request(new Encoded("Full", new Cbor(bytes))))
+        assertThatExceptionOfType(ReleaseMismatchException.class)
+                .isThrownBy(() -> protocol.decodeRequest(new EncodedValue("Full", new Cbor(bytes))))
                 .withMessageContaining("Could not resolve type id 'Xeaf'");
     }
 
     @Test
     void an_unknown_request_is_refused() {
-        assertThatExceptionOfType(NotYet.class)
-                .isThrownBy(() -> protocol.request(new Encoded("java.lang.Runtime", Cbor.NONE)))
+        assertThatExceptionOfType(ReleaseMismatchException.class)
+                .isThrownBy(() -> protocol.decodeRequest(new EncodedValue("java.lang.Runtime", Cbor.EMPTY)))
                 .withMessage("Zoo has no request [java.lang.Runtime]");
     }
 
     @Test
-    void hostile_bytes_are_refused_as_unserializable_and_nothing_else() {
+    void malformed_bytes_fail_only_with_unserializable_message() {
         long seed = 7;
         SplittableRandom random = new SplittableRandom(seed);
-        byte[] good = protocol.request(FULL).cbor().bytes();
+        byte[] good = protocol.encodeRequest(FULL).cbor().bytes();
         List<Object> outcomes = new ArrayList<>();
         for (int round = 0; round < 4_000; round++) {
             byte[] bytes = Arrays.copyOf(good, 1 + random.nextInt(good.length));
@@ -133,8 +133,8 @@ class TypeProtocolTest {
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             }
             try {
-                outcomes.add(protocol.request(new Encoded("Full", new Cbor(bytes))));
-            } catch (UnserializableMessage | NotYet refused) {
+                outcomes.add(protocol.decodeRequest(new EncodedValue("Full", new Cbor(bytes))));
+            } catch (UnserializableMessage | ReleaseMismatchException refused) {
                 outcomes.add(String.valueOf(refused.getMessage()));
             }
         }

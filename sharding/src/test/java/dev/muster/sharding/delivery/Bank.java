@@ -1,13 +1,13 @@
 package dev.muster.sharding.delivery;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Verdict;
-import dev.muster.sharding.saga.Awaited;
-import dev.muster.sharding.saga.Phase;
-import dev.muster.sharding.saga.Progress;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.saga.AwaitedInput;
 import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.StepRule;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.StepPolicy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -73,26 +73,26 @@ final class Bank implements Business {
     }
 
     @Override
-    public Answer handle(int entity, Object content) {
+    public EncodedReply handle(int entity, Object content) {
         Book book = (Book) content;
         if (isFrozen[entity] || balances[entity] + book.cents() < 0) {
-            return Answer.of(Verdict.REJECTED, "frozen, or too little");
+            return EncodedReply.failure(ReplyStatus.REJECTED, "frozen, or too little");
         }
         book.transfer().book(new Leg(entity, book.cents()));
-        return Answer.success(Cbor.NONE);
+        return EncodedReply.success(Cbor.EMPTY);
     }
 
     @Override
-    public List<Letter> answered(int entity, Object content, Answer answer) {
+    public List<Letter> answered(int entity, Object content, EncodedReply answer) {
         Book book = (Book) content;
-        boolean hasWorked = answer.verdict() == Verdict.SUCCESS
+        boolean hasWorked = answer.status() == ReplyStatus.SUCCESS
                 || fault == Fault.IGNORES_REFUSAL
-                || (fault == Fault.GIVES_UP_UNDO && book.transfer().stored.phase() == Phase.UNDOING);
+                || (fault == Fault.GIVES_UP_UNDO && book.transfer().stored.phase() == SagaPhase.UNDOING);
         return book.transfer()
                 .goOn(
                         hasWorked
-                                ? saga -> saga.worked(book.turn(), 0)
-                                : saga -> saga.refused(book.turn(), answer.text(), 0));
+                                ? saga -> saga.onStepSucceeded(book.turn(), 0)
+                                : saga -> saga.onStepRejected(book.turn(), answer.text(), 0));
     }
 
     @Override
@@ -124,20 +124,20 @@ final class Bank implements Business {
 
     private List<Transfer> open(int entity) {
         return transfers.stream()
-                .filter(transfer -> transfer.home == entity && transfer.stored.awaited() != Awaited.NONE)
+                .filter(transfer -> transfer.home == entity && transfer.stored.awaited() != AwaitedInput.NONE)
                 .toList();
     }
 
     private final class Transfer {
-        private static final List<StepRule> RULES =
-                List.of(new StepRule(WITHDRAW, true, 1, 1000), new StepRule("deposit", false, 1, 1000));
+        private static final List<StepPolicy> RULES =
+                List.of(new StepPolicy(WITHDRAW, true, 1, 1000), new StepPolicy("deposit", false, 1, 1000));
 
         private final int home;
         private final Leg out;
         private final Leg in;
         private final Leg back;
         private final List<Leg> legs = new ArrayList<>();
-        private Progress stored = Progress.NONE;
+        private SagaProgress stored = SagaProgress.NOT_STARTED;
 
         Transfer(int home, Random random) {
             long cents = random.nextLong(1, 80);
@@ -150,9 +150,9 @@ final class Bank implements Business {
         List<Letter> goOn(Consumer<Saga> input) {
             Saga saga = new Saga(RULES, stored);
             input.accept(saga);
-            boolean isToBegin = saga.isToBegin();
+            boolean isToBegin = saga.shouldRunStepFunction();
             if (isToBegin) {
-                saga.waitsFor(Awaited.ANSWER, 0);
+                saga.onStepActionStarted(AwaitedInput.ANSWER, 0);
             }
             stored = saga.progress();
             return isToBegin
@@ -163,7 +163,7 @@ final class Bank implements Business {
         }
 
         private Leg present() {
-            if (stored.phase() == Phase.UNDOING) {
+            if (stored.phase() == SagaPhase.UNDOING) {
                 return back;
             }
             return stored.step().equals(WITHDRAW) ? out : in;
@@ -171,8 +171,8 @@ final class Bank implements Business {
 
         /** As a reminder does, which may come whatever the workflow waits for. */
         List<Letter> retry(boolean crashes) {
-            Progress before = stored;
-            List<Letter> letters = goOn(saga -> saga.due(before.turn(), 0));
+            SagaProgress before = stored;
+            List<Letter> letters = goOn(saga -> saga.onWakeup(before.turn(), 0));
             if (fault == Fault.STORES_LATE && crashes) {
                 stored = before;
             }
@@ -181,20 +181,20 @@ final class Bank implements Business {
 
         List<Letter> giveUp() {
             int turn = stored.turn();
-            return fault == Fault.UNDOES_UNSETTLED && stored.phase() == Phase.RUNNING
-                    ? goOn(saga -> saga.refused(turn, "too late", 0))
-                    : goOn(saga -> saga.late(turn, "too late", 0));
+            return fault == Fault.UNDOES_UNSETTLED && stored.phase() == SagaPhase.RUNNING
+                    ? goOn(saga -> saga.onStepRejected(turn, "too late", 0))
+                    : goOn(saga -> saga.onStepDeadline(turn, "too late", 0));
         }
 
         /** For one that is stuck a person books by hand, between two attempts. Others are skipped carelessly, if they allow it. */
         List<Letter> skip() {
-            if (stored.isStuck() && stored.awaited() == Awaited.RETRY) {
+            if (stored.isStuck() && stored.awaited() == AwaitedInput.RETRY) {
                 book(present());
-            } else if (stored.isStuck() || !(fault == Fault.SKIPS_UNDER_WAY || new Saga(RULES, stored).maySkip())) {
+            } else if (stored.isStuck() || !(fault == Fault.SKIPS_UNDER_WAY || new Saga(RULES, stored).canSkipStep())) {
                 return List.of();
             }
             int turn = stored.turn();
-            return goOn(saga -> saga.worked(turn, 0));
+            return goOn(saga -> saga.onStepSucceeded(turn, 0));
         }
 
         void book(Leg leg) {
@@ -203,9 +203,9 @@ final class Bank implements Business {
         }
 
         boolean isWhole() {
-            return stored.phase() == Phase.DONE
+            return stored.phase() == SagaPhase.DONE
                     ? legs.equals(List.of(out, in))
-                    : stored.phase() == Phase.UNDONE && (legs.isEmpty() || legs.equals(List.of(out, back)));
+                    : stored.phase() == SagaPhase.UNDONE && (legs.isEmpty() || legs.equals(List.of(out, back)));
         }
     }
 }

@@ -32,13 +32,13 @@ class BankTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void a_fault_of_a_workflow_shows_in_the_books(Bank.Fault fault) {
+    void an_injected_workflow_bug_is_detected_in_the_balances(Bank.Fault fault) {
         assertThat(isFound(Correspondence.Fault.NONE, fault)).isTrue();
     }
 
     @ParameterizedTest
     @EnumSource(names = {"NOTES_LATE", "FORGETS_UNASKED", "TRUSTS_OLD"})
-    void a_fault_of_the_messages_shows_in_the_books(Correspondence.Fault fault) {
+    void an_injected_delivery_bug_is_detected_in_the_balances(Correspondence.Fault fault) {
         assertThat(isFound(fault, Bank.Fault.NONE)).isTrue();
     }
 

@@ -1,6 +1,6 @@
 package dev.muster.sharding.delivery;
 
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.EncodedReply;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -13,11 +13,11 @@ interface Business {
     List<Letter> act(int entity, Random random);
 
     /** It handles a letter. */
-    Answer handle(int entity, Object content);
+    EncodedReply handle(int entity, Object content);
 
     /** It takes the answer to a letter of its own; null if it does nothing about that. */
     @Nullable
-    List<Letter> answered(int entity, Object content, Answer answer);
+    List<Letter> answered(int entity, Object content, EncodedReply answer);
 
     /** Nothing goes wrong any more, and nothing new is begun: it tries again what has failed. */
     List<Letter> calm(int entity);

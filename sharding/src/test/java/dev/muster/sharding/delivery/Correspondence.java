@@ -1,17 +1,17 @@
 package dev.muster.sharding.delivery;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.delivery.Business.Letter;
-import dev.muster.sharding.delivery.LedgerEntry.ForgottenTo;
-import dev.muster.sharding.delivery.LedgerEntry.Incoming;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerEntry.Settled;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.SettledKey;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.SettlementQueryKey;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,7 +29,7 @@ final class Correspondence {
     static final int ENTITIES = 4;
     private static final int STEPS = 150;
     /** So few senders are remembered that there is much to forget. */
-    private static final int MOST_SENDERS = 1;
+    private static final int MAX_SENDERS = 1;
 
     /** What is done wrong on purpose. */
     enum Fault {
@@ -161,32 +161,33 @@ final class Correspondence {
         private final int number;
         private final EntityName name;
         private final List<Handled> handled = new ArrayList<>();
-        private List<LedgerPart> journal = new ArrayList<>();
-        private Ledger ledger;
+        private List<DeliveryRecord> journal = new ArrayList<>();
+        private DeliveryState deliveryState;
         private int instance;
         private long clockNanos;
 
         Entity(int number) {
             this.number = number;
             this.name = new EntityName("E", "e" + number);
-            this.ledger = newLedger();
+            this.deliveryState = newLedger();
         }
 
-        private Ledger newLedger() {
+        private DeliveryState newLedger() {
             int chance = random.nextInt(1 << 30);
-            return new Ledger(Retention.DEFAULT, 1L + (fault == Fault.LIVES_ON ? 0 : chance), MOST_SENDERS);
+            return new DeliveryState(ReplyRetention.DEFAULT, 1L + (fault == Fault.LIVES_ON ? 0 : chance), MAX_SENDERS);
         }
 
         /** The next one with that name may live where a clock is behind. */
         void erase() {
-            if (ledger.hindrance() == null || (fault == Fault.ERASES_EARLY && isDone())) {
+            if (deliveryState.checkErasureBlocker() == null || (fault == Fault.ERASES_EARLY && isDone())) {
                 instance++;
                 journal = new ArrayList<>();
-                ledger = newLedger();
+                deliveryState = newLedger();
                 if (fault != Fault.FORGETS_LIFE) {
-                    LedgerPart before = new LedgerPart(0, List.of(), List.of(new ForgottenTo(micros(2_000_000_000))));
+                    DeliveryRecord before =
+                            new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros(2_000_000_000))));
                     journal.add(before);
-                    ledger.add(before);
+                    deliveryState.apply(before);
                 }
                 clockNanos = -random.nextInt(2_000_000_000);
             }
@@ -194,12 +195,12 @@ final class Correspondence {
 
         void restart() {
             instance++;
-            ledger = newLedger();
-            journal.forEach(ledger::add);
+            deliveryState = newLedger();
+            journal.forEach(deliveryState::apply);
         }
 
         void snapshot() {
-            journal = new ArrayList<>(List.of(ledger.all()));
+            journal = new ArrayList<>(List.of(deliveryState.toFullRecord()));
         }
 
         /** By a clock that is ahead, or behind. */
@@ -207,17 +208,18 @@ final class Correspondence {
             return (nowNanos + aheadNanos + 4_000_000_000L) / 1000;
         }
 
-        private void write(List<LedgerEntry> wanted) {
-            LedgerPart part = ledger.next(wanted, List.of(), micros(clockNanos));
+        private void write(List<DeliveryEntry> wanted) {
+            DeliveryRecord part = deliveryState.prepareWrite(wanted, List.of(), micros(clockNanos));
             journal.add(part);
-            ledger.written(part);
+            deliveryState.onWriteStored(part);
         }
 
-        void send(List<Letter> letters, List<LedgerEntry> with) {
-            List<LedgerEntry> wanted = new ArrayList<>(with);
+        void send(List<Letter> letters, List<DeliveryEntry> with) {
+            List<DeliveryEntry> wanted = new ArrayList<>(with);
             for (Letter letter : letters) {
                 EntityName to = entities.get(letter.to()).name;
-                wanted.add(new Outgoing(0, to, new Encoded("m", Cbor.NONE), Integer.toString(sent.size())));
+                wanted.add(
+                        new OutgoingMessage(0, to, new EncodedValue("m", Cbor.EMPTY), Integer.toString(sent.size())));
                 sent.add(letter.content());
             }
             if (!wanted.isEmpty()) {
@@ -226,35 +228,35 @@ final class Correspondence {
         }
 
         void settle() {
-            Outbox outbox = ledger.outbox();
-            if (outbox != null && outbox.hasAnswered()) {
+            Outbox outbox = deliveryState.outbox();
+            if (outbox != null && outbox.hasUnstoredSettlements()) {
                 write(List.of());
             }
         }
 
         void relay() {
-            Outbox outbox = ledger.outbox();
+            Outbox outbox = deliveryState.outbox();
             if (outbox != null) {
-                for (Outgoing message : outbox.take(nowNanos)) {
-                    SendKey key = outbox.keyOf(message, name);
+                for (OutgoingMessage message : outbox.takeMessagesToSend(nowNanos)) {
+                    OutboxMessageKey key = outbox.deduplicationKeyOf(message, name);
                     network.add(() -> of(message.to()).receive(this, message, key));
                     timers.add(() -> timeOut(message));
                 }
             }
-            Inbox inbox = ledger.inbox();
+            Inbox inbox = deliveryState.inbox();
             if (inbox != null) {
-                for (Incoming incoming : inbox.toAsk()) {
+                for (HandledMessage handled : inbox.takeSendersToQuery()) {
                     int asked = instance;
-                    network.add(() -> of(incoming.origin().sender()).receive(this, asked, incoming));
+                    network.add(() -> of(handled.origin().sender()).receive(this, asked, handled));
                 }
             }
         }
 
-        private void receive(Entity from, Outgoing message, SendKey key) {
-            Answer answer = ledger.answerTo(key);
+        private void receive(Entity from, OutgoingMessage message, OutboxMessageKey key) {
+            EncodedReply answer = deliveryState.findReplyIfDuplicate(key);
             boolean isDoubted = answer != null
-                    && answer.verdict() == Verdict.FORGOTTEN
-                    && !answer.text().equals(Verdict.HANDLED);
+                    && answer.status() == ReplyStatus.FORGOTTEN
+                    && !answer.text().equals(ReplyStatus.HANDLED);
             if (answer == null || (fault == Fault.TRUSTS_OLD && isDoubted)) {
                 answer = business.handle(number, contentOf(message));
                 handled.add(new Handled(from.name, Integer.parseInt(message.tag())));
@@ -262,60 +264,60 @@ final class Correspondence {
                     restart();
                     return;
                 }
-                Incoming note = new Incoming(key.origin(), key.number(), answer);
+                HandledMessage note = new HandledMessage(key.origin(), key.number(), answer);
                 write(List.of(note));
-                if (fault == Fault.FORGETS_UNASKED && ledger.inbox() != null) {
-                    ledger.inbox().told(note, true);
+                if (fault == Fault.FORGETS_UNASKED && deliveryState.inbox() != null) {
+                    deliveryState.inbox().onSettlementQueryResult(note, true);
                 }
             }
-            Answer given = answer;
+            EncodedReply given = answer;
             network.add(() -> from.take(message, given));
         }
 
-        private void take(Outgoing message, Answer answer) {
-            Outbox outbox = ledger.outbox();
-            Outgoing underWay = outbox == null ? null : outbox.underWay(message.number());
+        private void take(OutgoingMessage message, EncodedReply answer) {
+            Outbox outbox = deliveryState.outbox();
+            OutgoingMessage underWay = outbox == null ? null : outbox.findInFlight(message.number());
             if (outbox == null || underWay == null) {
                 return;
             }
-            boolean isForgotten = answer.verdict() == Verdict.FORGOTTEN;
+            boolean isForgotten = answer.status() == ReplyStatus.FORGOTTEN;
             List<Letter> next = isForgotten ? null : business.answered(number, contentOf(message), answer);
             if (next != null) {
-                send(next, List.of(new Settled(message.number())));
-            } else if (isForgotten && !answer.text().equals(Verdict.HANDLED)) {
-                outbox.doubted(underWay, Long.parseLong(answer.text()));
+                send(next, List.of(new MessageSettled(message.number())));
+            } else if (isForgotten && !answer.text().equals(ReplyStatus.HANDLED)) {
+                outbox.onChallenge(underWay, Long.parseLong(answer.text()));
             } else {
-                outbox.answered(underWay);
+                outbox.onReply(underWay);
             }
         }
 
-        private void timeOut(Outgoing message) {
-            Outbox outbox = ledger.outbox();
-            Outgoing underWay = outbox == null ? null : outbox.underWay(message.number());
+        private void timeOut(OutgoingMessage message) {
+            Outbox outbox = deliveryState.outbox();
+            OutgoingMessage underWay = outbox == null ? null : outbox.findInFlight(message.number());
             if (outbox != null && underWay != null) {
-                outbox.failed(underWay, nowNanos, random.nextDouble());
+                outbox.onSendFailed(underWay, nowNanos, random.nextDouble());
             }
         }
 
-        private void receive(Entity from, int asked, Incoming about) {
-            SettledKey key = new SettledKey(about.origin().life(), about.number());
-            Outbox outbox = ledger.outbox();
-            boolean isSettled = ledger.isSettled(key)
-                    || (fault == Fault.SETTLES_EARLY && outbox != null && outbox.underWay(about.number()) == null);
+        private void receive(Entity from, int asked, HandledMessage about) {
+            SettlementQueryKey key = new SettlementQueryKey(about.origin().generation(), about.number());
+            Outbox outbox = deliveryState.outbox();
+            boolean isSettled = deliveryState.isMessageSettled(key)
+                    || (fault == Fault.SETTLES_EARLY && outbox != null && outbox.findInFlight(about.number()) == null);
             network.add(() -> {
-                if (from.instance == asked && from.ledger.inbox() != null) {
-                    from.ledger.inbox().told(about, isSettled);
+                if (from.instance == asked && from.deliveryState.inbox() != null) {
+                    from.deliveryState.inbox().onSettlementQueryResult(about, isSettled);
                 }
             });
         }
 
         boolean isDone() {
-            Outbox outbox = ledger.outbox();
+            Outbox outbox = deliveryState.outbox();
             return outbox == null || outbox.size() == 0;
         }
     }
 
-    private Object contentOf(Outgoing message) {
+    private Object contentOf(OutgoingMessage message) {
         return sent.get(Integer.parseInt(message.tag()));
     }
 

@@ -24,7 +24,7 @@ class CorrespondenceTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void a_fault_is_found(Fault fault) {
+    void every_injected_bug_is_detected(Fault fault) {
         assertThat(seedsThatFail(fault).findFirst()).isPresent();
     }
 }

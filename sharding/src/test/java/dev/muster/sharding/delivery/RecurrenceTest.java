@@ -71,17 +71,17 @@ class RecurrenceTest {
             0|30 6|7 * * *;            0 6 * * * || 30 7 * * *
             """)
     void both_this_release_and_earlier_ones_read_the_stored_form_as_meant(String cron, String meaning) {
-        String text = Recurrence.of(cron, ZoneOffset.UTC, NEW_YEAR).text();
+        String text = Recurrence.fromCron(cron, ZoneOffset.UTC, NEW_YEAR).toStoredText();
 
         List<Instant> expected = legacyTimes(meaning, 20);
-        assertThat(times(Recurrence.parse(text), NEW_YEAR, 20)).isEqualTo(expected);
+        assertThat(times(Recurrence.fromStoredText(text), NEW_YEAR, 20)).isEqualTo(expected);
         assertThat(legacyTimes(text.substring(text.indexOf(' ') + 1), 20)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"0 6 */2 * MON", "0 6 5 * */2", "0 6 *,5 * 1", "0 6 * * FRI-SUN", "0 6 * * * || 5 7 1 * *"})
     void a_reminder_that_an_earlier_release_stored_keeps_its_times(String cron) {
-        Recurrence stored = Recurrence.parse("Z " + LEGACY.parse(cron).asString());
+        Recurrence stored = Recurrence.fromStoredText("Z " + LEGACY.parse(cron).asString());
 
         assertThat(times(stored, NEW_YEAR, 40)).isEqualTo(legacyTimes(cron, 40));
     }
@@ -90,7 +90,7 @@ class RecurrenceTest {
     void an_earlier_release_misses_no_time_of_a_rule_that_needs_both_day_fields() {
         Recurrence recurrence = stored("0 6 */2 * MON", ZoneOffset.UTC);
 
-        assertThat(legacyTimes(recurrence.text().substring("Z ".length()), 60))
+        assertThat(legacyTimes(recurrence.toStoredText().substring("Z ".length()), 60))
                 .containsAll(times(recurrence, NEW_YEAR, 5));
     }
 
@@ -137,7 +137,7 @@ class RecurrenceTest {
     void finds_a_date_that_is_forty_years_away() {
         Instant leapSunday = Instant.parse("2088-02-29T00:00:00Z");
 
-        assertThat(stored("0 0 29 2 */7", ZoneOffset.UTC).after(leapSunday)).isEqualTo("2128-02-29T00:00:00Z");
+        assertThat(stored("0 0 29 2 */7", ZoneOffset.UTC).nextAfter(leapSunday)).isEqualTo("2128-02-29T00:00:00Z");
     }
 
     @ParameterizedTest
@@ -146,8 +146,9 @@ class RecurrenceTest {
         Locale before = Locale.getDefault();
         Locale.setDefault(Locale.forLanguageTag(language));
         try {
-            assertThat(stored("*/5 1-3 * apr mon-fri", ZoneOffset.UTC).text()).isEqualTo("Z */5 1-3 * 4 1-5");
-            assertThat(stored("@DAILY", ZoneOffset.UTC).text()).isEqualTo("Z 0 0 * * *");
+            assertThat(stored("*/5 1-3 * apr mon-fri", ZoneOffset.UTC).toStoredText())
+                    .isEqualTo("Z */5 1-3 * 4 1-5");
+            assertThat(stored("@DAILY", ZoneOffset.UTC).toStoredText()).isEqualTo("Z 0 0 * * *");
         } finally {
             Locale.setDefault(before);
         }
@@ -168,14 +169,15 @@ class RecurrenceTest {
             ||;               must have 5 fields
             @reboot;          the nicknames are
             """)
-    void refuses_an_expression_with_the_reason(String cron, String reason) {
+    void rejects_an_invalid_expression_with_the_reason(String cron, String reason) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Recurrence.of(cron, ZoneId.of("Europe/Berlin"), NEW_YEAR))
+                .isThrownBy(() -> Recurrence.fromCron(cron, ZoneId.of("Europe/Berlin"), NEW_YEAR))
                 .withMessageContainingAll("[" + cron + "]", reason);
     }
 
     private static Recurrence stored(String cron, ZoneId zone) {
-        return Recurrence.parse(Recurrence.of(cron, zone, NEW_YEAR).text());
+        return Recurrence.fromStoredText(
+                Recurrence.fromCron(cron, zone, NEW_YEAR).toStoredText());
     }
 
     private static int dayOf(Instant time) {
@@ -183,7 +185,7 @@ class RecurrenceTest {
     }
 
     private static List<Instant> times(Recurrence recurrence, Instant from, int count) {
-        return Stream.iterate(recurrence.after(from), recurrence::after)
+        return Stream.iterate(recurrence.nextAfter(from), recurrence::nextAfter)
                 .limit(count)
                 .toList();
     }

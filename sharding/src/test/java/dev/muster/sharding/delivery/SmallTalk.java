@@ -1,7 +1,7 @@
 package dev.muster.sharding.delivery;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.EncodedReply;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -14,12 +14,12 @@ final class SmallTalk implements Business {
     }
 
     @Override
-    public Answer handle(int entity, Object content) {
-        return Answer.success(Cbor.NONE);
+    public EncodedReply handle(int entity, Object content) {
+        return EncodedReply.success(Cbor.EMPTY);
     }
 
     @Override
-    public @Nullable List<Letter> answered(int entity, Object content, Answer answer) {
+    public @Nullable List<Letter> answered(int entity, Object content, EncodedReply answer) {
         return null;
     }
 

@@ -3,11 +3,11 @@ package dev.muster.sharding.entity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.request.RequestKey;
-import dev.muster.sharding.request.Told;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.OneWayReplyTo;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestDelivery;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,14 +18,14 @@ class BacklogTest {
     private static final int MAX_REQUESTS = 2000;
     private static final long SECOND = 1_000_000_000L;
 
-    private final Map<Delivery, String> failures = new LinkedHashMap<>();
+    private final Map<RequestDelivery, String> failures = new LinkedHashMap<>();
     private final Backlog backlog = new Backlog(Duration.ofSeconds(5), MAX_REQUESTS, failures::put, 0);
     private boolean hasRoom;
 
     @Test
     void requests_leave_in_order_once_the_first_can_run() {
-        Delivery first = blocked(ask("Pay", 5));
-        Delivery second = add(tell("Note"), 0);
+        RequestDelivery first = blocked(ask("Pay", 5));
+        RequestDelivery second = add(tell("Note"), 0);
         assertThat(backlog.poll(0)).isNull();
 
         hasRoom = true;
@@ -38,8 +38,8 @@ class BacklogTest {
 
     @Test
     void an_ask_waits_for_its_own_timeout_and_fails_just_before_it() {
-        Delivery patient = blocked(ask("Pay", 60));
-        Delivery sameClass = add(ask("Pay", 60), 0);
+        RequestDelivery patient = blocked(ask("Pay", 60));
+        RequestDelivery sameClass = add(ask("Pay", 60), 0);
         assertThat(pollAt(59 * SECOND)).isNull();
         assertThat(failures).isEmpty();
 
@@ -51,18 +51,18 @@ class BacklogTest {
 
     @Test
     void a_read_passes_a_stalled_request_after_half_of_its_time() {
-        Delivery stalled = blocked(ask("Pay", 60));
-        Delivery read = add(ask("Get", 4), 0);
+        RequestDelivery stalled = blocked(ask("Pay", 60));
+        RequestDelivery read = add(ask("Get", 4), 0);
         assertThat(pollAt(2 * SECOND - 1)).isNull();
 
         assertThat(pollAt(2 * SECOND)).isSameAs(read);
-        assertThat(failures.get(stalled)).endsWith(Verdict.OVERTAKEN);
+        assertThat(failures.get(stalled)).endsWith(ReplyStatus.OVERTAKEN_SUFFIX);
     }
 
     @Test
-    void tells_are_dropped_only_while_nothing_moves() {
+    void tells_are_dropped_only_while_the_backlog_makes_no_progress() {
         blocked(tell("Pay"));
-        Delivery second = add(tell("Pay"), 0);
+        RequestDelivery second = add(tell("Pay"), 0);
         hasRoom = true;
         pollAt(4 * SECOND);
         assertThat(pollAt(4 * SECOND)).isSameAs(second);
@@ -78,8 +78,8 @@ class BacklogTest {
 
     @Test
     void the_next_attempt_of_once_takes_the_place_of_the_previous_one() {
-        Delivery attempt = blocked(once("Close"));
-        Delivery later = add(tell("Add"), 0);
+        RequestDelivery attempt = blocked(once("Close"));
+        RequestDelivery later = add(tell("Add"), 0);
         assertThat(pollAt(3 * SECOND)).isNull();
         assertThat(failures).containsOnlyKeys(attempt);
         hasRoom = true;
@@ -87,16 +87,16 @@ class BacklogTest {
                 .as("an attempt that has failed must not run")
                 .isNull();
 
-        Delivery retry = add(once("Close"), 4 * SECOND);
+        RequestDelivery retry = add(once("Close"), 4 * SECOND);
 
         assertThat(pollAt(4 * SECOND)).isSameAs(retry);
         assertThat(pollAt(4 * SECOND)).isSameAs(later);
     }
 
     @Test
-    void the_place_of_an_abandoned_once_is_released() {
+    void the_reservation_of_an_abandoned_once_is_released() {
         blocked(once("Close"));
-        Delivery later = add(tell("Add"), 0);
+        RequestDelivery later = add(tell("Add"), 0);
         pollAt(3 * SECOND);
 
         assertThat(pollAt(5 * SECOND)).isSameAs(later);
@@ -104,9 +104,9 @@ class BacklogTest {
 
     @Test
     void a_moving_shard_fails_the_blocked_request_and_serves_the_others() {
-        Delivery stalled = blocked(ask("Pay", 60));
-        Delivery later = add(tell("Note"), 0);
-        backlog.close(0);
+        RequestDelivery stalled = blocked(ask("Pay", 60));
+        RequestDelivery later = add(tell("Note"), 0);
+        backlog.startHandOffGracePeriod(0);
         assertThat(pollAt(SECOND)).isNull();
 
         assertThat(pollAt(2 * SECOND)).isSameAs(later);
@@ -115,7 +115,7 @@ class BacklogTest {
 
     @Test
     void asks_are_bounded() {
-        IntStream.range(0, Stash.MOST_REQUESTS).forEach(index -> add(ask("Pay", 5), 0));
+        IntStream.range(0, Stash.MAX_REQUESTS).forEach(index -> add(ask("Pay", 5), 0));
 
         assertThat(backlog.add(ask("Pay", 5), 0)).isFalse();
         assertThat(backlog.add(tell("Pay"), 0)).isTrue();
@@ -129,49 +129,50 @@ class BacklogTest {
     }
 
     @Test
-    void a_read_passes_a_reserved_place_and_the_next_attempt_fails() {
+    void a_read_overtakes_a_reservation_and_the_next_attempt_fails() {
         blocked(once("Pay"));
-        Delivery read = add(ask("Get", 6), 0);
+        RequestDelivery read = add(ask("Get", 6), 0);
         assertThat(pollAt(3 * SECOND)).isSameAs(read);
         assertThat(backlog.poll(3 * SECOND)).isNull();
         assertThat(backlog.isFinished()).isFalse();
 
-        Delivery retry = add(once("Pay"), 4 * SECOND);
+        RequestDelivery retry = add(once("Pay"), 4 * SECOND);
 
-        assertThat(failures.get(retry)).endsWith(Verdict.OVERTAKEN);
+        assertThat(failures.get(retry)).endsWith(ReplyStatus.OVERTAKEN_SUFFIX);
         assertThat(backlog.isFinished()).isTrue();
     }
 
-    private Delivery pollAt(long nowNanos) {
+    private RequestDelivery pollAt(long nowNanos) {
         backlog.tick(nowNanos);
         return backlog.poll(nowNanos);
     }
 
-    private Delivery blocked(Delivery delivery) {
+    private RequestDelivery blocked(RequestDelivery delivery) {
         add(delivery, 0);
         backlog.block("full", false, () -> hasRoom);
         return delivery;
     }
 
-    private Delivery add(Delivery delivery, long nowNanos) {
+    private RequestDelivery add(RequestDelivery delivery, long nowNanos) {
         assertThat(backlog.add(delivery, nowNanos)).isTrue();
         return delivery;
     }
 
-    private static Delivery tell(String request) {
-        return new Delivery("T", "t", new Encoded(request, Cbor.NONE), new Caller(-1));
+    private static RequestDelivery tell(String request) {
+        return new RequestDelivery("T", "t", new EncodedValue(request, Cbor.EMPTY), new Caller(-1));
     }
 
-    private static Delivery ask(String request, int timeoutSeconds) {
-        return new Delivery("T", "t", new Encoded(request, Cbor.NONE), new Caller(timeoutSeconds * 1000L));
+    private static RequestDelivery ask(String request, int timeoutSeconds) {
+        return new RequestDelivery("T", "t", new EncodedValue(request, Cbor.EMPTY), new Caller(timeoutSeconds * 1000L));
     }
 
-    private static Delivery once(String request) {
-        return new Delivery("T", "t", new Encoded(request, Cbor.NONE), new Caller(3000), new RequestKey("key", 0));
+    private static RequestDelivery once(String request) {
+        return new RequestDelivery(
+                "T", "t", new EncodedValue(request, Cbor.EMPTY), new Caller(3000), new IdempotencyKey("key", 0));
     }
 
     /** Stands for a tell if it has no timeout. */
-    private static final class Caller implements Told {
+    private static final class Caller implements OneWayReplyTo {
         private final long timeoutMillis;
 
         Caller(long timeoutMillis) {
@@ -184,12 +185,12 @@ class BacklogTest {
         }
 
         @Override
-        public boolean isTold() {
+        public boolean isOneWay() {
             return timeoutMillis < 0;
         }
 
         @Override
-        public void notYet(Delivery request, String text) {
+        public void requestRetry(RequestDelivery request, String text) {
             throw new AssertionError("a request was sent back for a retry: " + text);
         }
     }

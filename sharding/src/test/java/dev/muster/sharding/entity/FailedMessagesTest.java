@@ -3,7 +3,7 @@ package dev.muster.sharding.entity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.request.SendKey;
+import dev.muster.sharding.request.OutboxMessageKey;
 import org.junit.jupiter.api.Test;
 
 class FailedMessagesTest {
@@ -19,7 +19,7 @@ class FailedMessagesTest {
         assertThat(failed.admit(key("a", 1), FailedMessages.QUIET_NANOS)).isTrue();
     }
 
-    private static SendKey key(String sender, long number) {
-        return new SendKey(new SendKey.Origin(new EntityName("T", sender), 1), number, 0);
+    private static OutboxMessageKey key(String sender, long number) {
+        return new OutboxMessageKey(new OutboxMessageKey.Origin(new EntityName("T", sender), 1), number, 0);
     }
 }

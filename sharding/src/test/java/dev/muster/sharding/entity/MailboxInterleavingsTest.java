@@ -2,8 +2,8 @@ package dev.muster.sharding.entity;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.muster.sharding.entity.Mailbox.Link;
-import dev.muster.sharding.entity.Mailbox.Put;
+import dev.muster.sharding.entity.Mailbox.EnqueueResult;
+import dev.muster.sharding.entity.Mailbox.MessageNode;
 import dev.muster.sharding.explore.Interleavings;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,18 +21,18 @@ import org.junit.jupiter.api.Test;
 class MailboxInterleavingsTest {
     @Test
     @Tag("slow")
-    void every_message_is_handled_by_one_thread_at_a_time_or_refused() {
+    void every_message_is_handled_by_one_thread_at_a_time_or_rejected() {
         Interleavings.check(Leaving.class);
     }
 
     @Test
     @Tag("chaos")
-    void so_it_is_with_many_more_choices_of_operations() {
+    void no_message_is_lost_across_many_more_operation_sequences() {
         Interleavings.checkMany(Leaving.class);
     }
 
     @Test
-    void an_owner_that_leaves_without_a_look_is_found_out() {
+    void detects_a_consumer_that_closes_without_checking_for_messages() {
         assertThatExceptionOfType(LincheckAssertionError.class)
                 .isThrownBy(() -> Interleavings.check(LeavesWithoutALook.class));
     }
@@ -47,11 +47,11 @@ class MailboxInterleavingsTest {
         /** Puts a message in, and runs the owner if it must. Says nothing that depends on the order of threads. */
         @Operation
         public void put() {
-            Put put = mailbox.put("message");
-            if (put != Put.CLOSED) {
+            EnqueueResult enqueueResult = mailbox.enqueue("message");
+            if (enqueueResult != EnqueueResult.CLOSED) {
                 taken.incrementAndGet();
             }
-            if (put == Put.FIRST) {
+            if (enqueueResult == EnqueueResult.NEEDS_SCHEDULING) {
                 run();
             }
         }
@@ -61,7 +61,7 @@ class MailboxInterleavingsTest {
                 throw new IllegalStateException("two threads run it");
             }
             do {
-                for (Link next = mailbox.take(); next != null; next = next.next()) {
+                for (MessageNode next = mailbox.drain(); next != null; next = next.next()) {
                     handled.add(next.message());
                 }
                 runners.decrementAndGet();
@@ -69,11 +69,11 @@ class MailboxInterleavingsTest {
         }
 
         private boolean leaves() {
-            return handled.size() % 2 == 1 ? close() : mailbox.rest();
+            return handled.size() % 2 == 1 ? close() : mailbox.trySetIdle();
         }
 
         boolean close() {
-            return mailbox.close();
+            return mailbox.tryClose();
         }
 
         /** What was taken in has been handled. */
@@ -89,7 +89,7 @@ class MailboxInterleavingsTest {
     public static class LeavesWithoutALook extends Leaving {
         @Override
         boolean close() {
-            mailbox.close();
+            mailbox.tryClose();
             return true;
         }
     }

@@ -4,63 +4,65 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.entity.RunningTimers.Fired;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class StashTest {
-    private static final Delivery REQUEST = new Delivery("T", "t", new Encoded("R", Cbor.NONE), ReplyTo.NOBODY);
-    private static final Delivery ASKED = new Delivery("T", "t", new Encoded("R", Cbor.NONE), Asking.SOMEBODY);
+    private static final RequestDelivery REQUEST =
+            new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), ReplyTo.IGNORE);
+    private static final RequestDelivery ASKED =
+            new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), Asking.SOMEBODY);
 
     private final Stash room = new Stash();
 
     @Test
-    void messages_leave_in_the_order_they_came() {
-        Fired tick = new Fired("tick", "now", null);
+    void messages_are_polled_in_arrival_order() {
+        TimerFired tick = new TimerFired("tick", "now", null);
         Piped pipe = new Piped(null, () -> "home", "");
-        room.admit(tick);
-        room.admit(REQUEST);
-        room.admit(pipe);
+        room.offer(tick);
+        room.offer(REQUEST);
+        room.offer(pipe);
 
-        assertThat(List.of(room.next(), room.next(), room.next())).containsExactly(tick, REQUEST, pipe);
-        assertThat(room.next()).isNull();
+        assertThat(List.of(room.poll(), room.poll(), room.poll())).containsExactly(tick, REQUEST, pipe);
+        assertThat(room.poll()).isNull();
     }
 
     @Test
-    void who_asks_is_refused_beyond_the_bound_and_what_was_told_is_not() {
-        room.admit(new Fired("tick", 1, null));
-        for (int i = 0; i < Stash.MOST_REQUESTS; i++) {
-            assertThat(room.admit(ASKED)).isTrue();
+    void rejects_asks_beyond_the_limit_but_accepts_tells() {
+        room.offer(new TimerFired("tick", 1, null));
+        for (int i = 0; i < Stash.MAX_REQUESTS; i++) {
+            assertThat(room.offer(ASKED)).isTrue();
         }
 
-        assertThat(room.admit(ASKED)).isFalse();
-        assertThat(room.admit(REQUEST)).isTrue();
-        assertThat(room.admit(new Piped(null, () -> 1, ""))).isTrue();
-        room.next();
-        room.next();
-        assertThat(room.admit(ASKED)).isFalse();
-        room.next();
-        assertThat(room.admit(ASKED)).isTrue();
-        assertThat(room.requests()).isEqualTo(Stash.MOST_REQUESTS);
+        assertThat(room.offer(ASKED)).isFalse();
+        assertThat(room.offer(REQUEST)).isTrue();
+        assertThat(room.offer(new Piped(null, () -> 1, ""))).isTrue();
+        room.poll();
+        room.poll();
+        assertThat(room.offer(ASKED)).isFalse();
+        room.poll();
+        assertThat(room.offer(ASKED)).isTrue();
+        assertThat(room.requestCount()).isEqualTo(Stash.MAX_REQUESTS);
     }
 
     @Test
-    void emptying_the_room_hands_over_the_requests_of_others_only() {
-        room.admit(new Fired("tick", 1, null));
-        room.admit(REQUEST);
-        room.admit(new Piped(null, () -> 1, ""));
-        List<Delivery> left = new ArrayList<>();
+    void draining_returns_requests_and_discards_internal_messages() {
+        room.offer(new TimerFired("tick", 1, null));
+        room.offer(REQUEST);
+        room.offer(new Piped(null, () -> 1, ""));
+        List<RequestDelivery> left = new ArrayList<>();
 
-        room.empty(left::add);
+        room.drainRequests(left::add);
 
         assertThat(left).containsExactly(REQUEST);
-        assertThat(room.next()).isNull();
+        assertThat(room.poll()).isNull();
     }
 
     /** Waits for an answer. */
@@ -68,7 +70,7 @@ class StashTest {
         SOMEBODY;
 
         @Override
-        public long number() {
+        public long correlationId() {
             return 1;
         }
 
@@ -78,10 +80,10 @@ class StashTest {
         }
 
         @Override
-        public void isSentTo(NodeId node) {}
+        public void markSentTo(NodeId node) {}
 
         @Override
-        public boolean isGivenUp() {
+        public boolean isFinished() {
             return false;
         }
 
@@ -89,16 +91,16 @@ class StashTest {
         public void reply(Class<?> request, @Nullable Object value) {}
 
         @Override
-        public void answer(dev.muster.sharding.request.Answer answer) {}
+        public void replyEncoded(dev.muster.sharding.request.EncodedReply answer) {}
 
         @Override
-        public void fail(Verdict verdict, String text) {}
+        public void fail(ReplyStatus status, String text) {}
 
         @Override
-        public void notYet(Delivery request, String text) {}
+        public void requestRetry(RequestDelivery request, String text) {}
 
         @Override
-        public boolean isTold() {
+        public boolean isOneWay() {
             return false;
         }
     }

@@ -1,6 +1,6 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.simulation.Digest;
+import dev.muster.simulation.StateDigest;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,7 +31,7 @@ final class Activation {
         return copy;
     }
 
-    void digest(Digest digest) {
+    void digest(StateDigest digest) {
         digest.add(run);
         digest.add(node * 64L + entity * 4096L + (present ? 4 : 0) + (closed ? 2 : 0) + (hasRun ? 1 : 0));
         Item.digest(mailbox, digest);

@@ -1,6 +1,6 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.simulation.Digest;
+import dev.muster.simulation.StateDigest;
 import org.jspecify.annotations.Nullable;
 
 /** A thread that carries one message at a time through a node's gate: a sender, the end of a stream, or who delivers what was held. */
@@ -59,7 +59,7 @@ final class Agent {
     }
 
     @SuppressWarnings("EnumOrdinal") // a digest lasts no longer than the run
-    void digest(Digest digest) {
+    void digest(StateDigest digest) {
         Item carried = item;
         digest.add(phase.ordinal() + 64L * (seenTarget + 2) + 4096L * (seenActivation + 1));
         digest.add(seenEpoch * 1024L

@@ -42,22 +42,22 @@ class ExplorerTest {
     }
 
     @Test
-    void a_shard_is_handed_off_to_and_fro() {
+    void a_shard_is_handed_off_and_back_again() {
         isRight(Scenario.of(ONE_ON_EACH, 1).handingOff(2).passivating(1));
     }
 
     @Test
-    void a_hand_off_is_given_up_and_begun_again() {
+    void an_abandoned_hand_off_is_restarted() {
         isRight(Scenario.of(ONE_ON_EACH, 1).handingOff(2).surrendering(1).passivating(1));
     }
 
     @Test
-    void a_flush_of_a_hand_off_that_was_given_up_arrives_in_the_next() {
+    void a_flush_from_an_abandoned_hand_off_arrives_during_the_next_one() {
         isRight(FLUSHED_LATE);
     }
 
     @Test
-    void questions_are_repeated_before_they_need_be() {
+    void locate_requests_are_retried_prematurely() {
         isRight(Scenario.of(ONE_ON_EACH, 1).handingOff(1).retrying(2));
     }
 
@@ -77,7 +77,7 @@ class ExplorerTest {
     }
 
     @Test
-    void the_owner_leaves_and_takes_its_time() {
+    void the_owner_leaves_slowly() {
         isRight(LEAVING_SLOWLY);
     }
 
@@ -86,8 +86,8 @@ class ExplorerTest {
     void a_planted_fault_is_found(Fault fault) {
         Explorer.Result<Step> result = Orders.explore(scenarioOf(fault), fault);
 
-        LOG.info("{} after {} states: {}", fault, result.states(), result.wrong());
-        assertThat(result.wrong()).contains(Violation.class.getSimpleName());
+        LOG.info("{} after {} states: {}", fault, result.states(), result.violation());
+        assertThat(result.violation()).contains(Violation.class.getSimpleName());
     }
 
     /** The least that shows it. */
@@ -110,6 +110,6 @@ class ExplorerTest {
         Explorer.Result<Step> result = Orders.explore(scenario, Fault.NONE);
 
         LOG.info("{} states: {}", result.states(), scenario);
-        assertThat(result.wrong()).as("%s %s", scenario, result.schedule()).isEmpty();
+        assertThat(result.violation()).as("%s %s", scenario, result.schedule()).isEmpty();
     }
 }

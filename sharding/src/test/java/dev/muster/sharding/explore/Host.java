@@ -1,8 +1,8 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.sharding.routing.OwnershipEpoch;
-import dev.muster.sharding.routing.Route;
-import dev.muster.simulation.Digest;
+import dev.muster.sharding.routing.ShardRoute;
+import dev.muster.simulation.StateDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,7 +17,7 @@ final class Host {
     final int index;
     boolean alive = true;
     int generation;
-    Route route = new Route(World.RETRY);
+    ShardRoute route = new ShardRoute(World.RETRY);
     int target = Agent.HELD;
     int targetEpoch;
     long clock;
@@ -98,7 +98,7 @@ final class Host {
         copy.round = round;
     }
 
-    void digest(Digest digest) {
+    void digest(StateDigest digest) {
         digest.add((alive ? 1 : 0)
                 + 2 * (hosting ? 1 : 0)
                 + 4 * (leaving ? 1 : 0)

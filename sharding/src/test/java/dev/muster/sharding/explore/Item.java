@@ -1,6 +1,6 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.simulation.Digest;
+import dev.muster.simulation.StateDigest;
 import java.util.List;
 
 /** What lies in a queue of the model; what the numbers mean depends on the kind. */
@@ -37,7 +37,7 @@ record Item(Kind kind, int a, int b, int c, int epoch) {
     }
 
     @SuppressWarnings("EnumOrdinal") // a digest lasts no longer than the run
-    static void digest(List<Item> items, Digest digest) {
+    static void digest(List<Item> items, StateDigest digest) {
         digest.add(items.size());
         for (Item item : items) {
             digest.add(item.kind.ordinal() + 64L * item.a);

@@ -2,8 +2,8 @@ package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.routing.OwnershipEpoch;
-import dev.muster.sharding.routing.Route;
-import dev.muster.simulation.Digest;
+import dev.muster.sharding.routing.ShardRoute;
+import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -15,25 +15,25 @@ import org.jspecify.annotations.Nullable;
 /** Copies and digests of the machines, by their fields, so that production code needs neither. */
 @SuppressWarnings("EnumOrdinal") // a digest lasts no longer than the run
 final class Machines {
-    private static final List<Field> ROUTE = fieldsOf(Route.class);
+    private static final List<Field> ROUTE = fieldsOf(ShardRoute.class);
     private static final List<Field> OWNERSHIP = fieldsOf(OwnershipEpoch.class);
 
     private Machines() {}
 
-    static Route copy(Route route) {
-        return copied(ROUTE, route, new Route(World.RETRY));
+    static ShardRoute copy(ShardRoute route) {
+        return copied(ROUTE, route, new ShardRoute(World.RETRY));
     }
 
     static OwnershipEpoch copy(OwnershipEpoch ownership) {
         return copied(
-                OWNERSHIP, ownership, new OwnershipEpoch(World.id(0, 0), 0, 1, new OwnershipEpoch.Patience(1, 1)));
+                OWNERSHIP, ownership, new OwnershipEpoch(World.id(0, 0), 0, 1, new OwnershipEpoch.Timeouts(1, 1)));
     }
 
-    static void digest(Route route, Digest digest) {
+    static void digest(ShardRoute route, StateDigest digest) {
         all(ROUTE, route, digest);
     }
 
-    static void digest(OwnershipEpoch ownership, Digest digest) {
+    static void digest(OwnershipEpoch ownership, StateDigest digest) {
         all(OWNERSHIP, ownership, digest);
     }
 
@@ -68,7 +68,7 @@ final class Machines {
         }
     }
 
-    private static void all(List<Field> fields, Object machine, Digest digest) {
+    private static void all(List<Field> fields, Object machine, StateDigest digest) {
         try {
             for (Field field : fields) {
                 value(field.get(machine), digest);
@@ -78,7 +78,7 @@ final class Machines {
         }
     }
 
-    private static void value(@Nullable Object value, Digest digest) {
+    private static void value(@Nullable Object value, StateDigest digest) {
         if (value == null) {
             digest.add(-1);
         } else if (value instanceof Number number) {
@@ -98,8 +98,8 @@ final class Machines {
         } else if (value instanceof Collection<?> collection) {
             digest.add(collection.size());
             collection.forEach(each -> value(each, digest));
-        } else if (value instanceof OwnershipEpoch.Patience patience) {
-            digest.add(patience.prepareNanos() + 31 * patience.stopNanos());
+        } else if (value instanceof OwnershipEpoch.Timeouts timeouts) {
+            digest.add(timeouts.prepareNanos() + 31 * timeouts.stopNanos());
         } else {
             throw new AssertionError("cannot digest a " + value.getClass());
         }

@@ -1,7 +1,7 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.simulation.Digest;
 import dev.muster.simulation.Explorer;
+import dev.muster.simulation.StateDigest;
 import java.util.List;
 
 /** A world as the explorer sees it. Where nothing has to happen any more, it checks that all has ended well. */
@@ -12,7 +12,7 @@ record Orders(World world) implements Explorer.State<Step> {
     }
 
     @Override
-    public List<Step> steps() {
+    public List<Step> enabledSteps() {
         List<Step> steps = Steps.of(world);
         if (steps.stream().allMatch(step -> step.isOptional() && !(step.kind() == Step.Kind.TICK && step.b() == 1))) {
             world.checkEnd();
@@ -21,7 +21,7 @@ record Orders(World world) implements Explorer.State<Step> {
     }
 
     @Override
-    public void take(Step step) {
+    public void apply(Step step) {
         Runner.run(world, step);
     }
 
@@ -31,7 +31,7 @@ record Orders(World world) implements Explorer.State<Step> {
     }
 
     @Override
-    public Digest.Value digest() {
+    public StateDigest.Value digest() {
         return world.digest();
     }
 }

@@ -6,7 +6,7 @@ import dev.muster.sharding.routing.OwnershipEpoch;
 import dev.muster.sharding.routing.OwnershipOutput;
 import dev.muster.sharding.routing.OwnershipOutput.Drain;
 import dev.muster.sharding.routing.OwnershipOutput.Located;
-import dev.muster.sharding.routing.OwnershipOutput.Quiet;
+import dev.muster.sharding.routing.OwnershipOutput.Quiesced;
 import dev.muster.sharding.routing.OwnershipOutput.Released;
 import dev.muster.sharding.routing.OwnershipOutput.Reopen;
 import java.util.List;
@@ -49,20 +49,20 @@ final class Owners {
         if (ownership == null) {
             world.epochs++;
             ownership = new OwnershipEpoch(
-                    world.id(host.index), world.epochs, 1, new OwnershipEpoch.Patience(World.PATIENCE, World.PATIENCE));
+                    world.id(host.index), world.epochs, 1, new OwnershipEpoch.Timeouts(World.PATIENCE, World.PATIENCE));
             host.ownership = ownership;
             host.hosting = true;
             if (host.leased || world.fault == Fault.ANSWERS_WITHOUT_A_LEASE) {
-                carryOut(host, ownership.leased());
+                carryOut(host, ownership.onLeaseGranted());
             }
         }
-        carryOut(host, ownership.asked(world.id(question.a()), question.b()));
+        carryOut(host, ownership.onLocateRequest(world.id(question.a()), question.b()));
     }
 
     void leased(Host host) {
         host.leased = true;
         if (host.ownership != null) {
-            carryOut(host, host.ownership.leased());
+            carryOut(host, host.ownership.onLeaseGranted());
         }
     }
 
@@ -72,13 +72,13 @@ final class Owners {
             return;
         }
         long round = world.fault == Fault.IGNORES_ROUNDS ? host.round : item.b();
-        carryOut(host, ownership.flushed(world.id(from), 0, round, 0));
+        carryOut(host, ownership.onFlushed(world.id(from), 0, round, 0));
     }
 
     void prepare(Host host) {
         world.handOffs++;
         if (host.ownership != null) {
-            carryOut(host, host.ownership.handOff(COORDINATOR, members(), 0));
+            carryOut(host, host.ownership.prepareHandOff(COORDINATOR, members(), 0));
         }
     }
 
@@ -95,9 +95,9 @@ final class Owners {
         }
         host.goes = true;
         if (world.fault != Fault.FORGETS_THAT_IT_LEAVES) {
-            host.ownership.leaves();
+            host.ownership.markLeaving();
         }
-        carryOut(host, host.ownership.handOff(world.id(host.index), members(), 0));
+        carryOut(host, host.ownership.prepareHandOff(world.id(host.index), members(), 0));
     }
 
     private List<NodeId> members() {
@@ -130,11 +130,11 @@ final class Owners {
             host.leaving = true;
             return;
         }
-        ownership.stops();
+        ownership.markStopping();
         host.hosting = false;
         host.route
-                .released(world.id(host.index), ownership.epoch(), host.clock)
-                .forEach(output -> output.handledBy(new Routes(world, host, this)));
+                .onShardReleased(world.id(host.index), ownership.epoch(), host.clock)
+                .forEach(output -> output.dispatchTo(new Routes(world, host, this)));
         world.graces.add(Grace.ofStop(host.index, Routes.inside(world, host)));
     }
 
@@ -143,7 +143,7 @@ final class Owners {
         host.leaving = false;
         host.shard.clear();
         if (host.ownership != null) {
-            carryOut(host, host.ownership.stopped());
+            carryOut(host, host.ownership.onStopped());
             host.ownership = null;
         }
         moveTo((host.index + 1) % world.hosts.size());
@@ -166,7 +166,7 @@ final class Owners {
 
     void carryOut(Host host, List<OwnershipOutput> outputs) {
         OwnerActor ownerActor = new OwnerActor(host);
-        outputs.forEach(output -> output.handledBy(ownerActor));
+        outputs.forEach(output -> output.dispatchTo(ownerActor));
     }
 
     private final class OwnerActor implements OwnershipOutput.Handler {
@@ -177,23 +177,23 @@ final class Owners {
         }
 
         @Override
-        public void located(Located output) {
+        public void onLocated(Located output) {
             tell(World.indexOf(output.to()), Item.of(Kind.SHARD_LOCATED, output.attempt(), output.epoch()));
         }
 
         @Override
-        public void drain(Drain output) {
+        public void onDrain(Drain output) {
             host.round = output.round();
             tell(World.indexOf(output.to()), Item.of(Kind.DRAIN_SHARD, output.epoch(), output.round()));
         }
 
         @Override
-        public void released(Released output) {
+        public void onReleased(Released output) {
             tell(World.indexOf(output.to()), Item.of(Kind.SHARD_RELEASED, output.epoch(), 0));
         }
 
         @Override
-        public void quiet(Quiet output) {
+        public void onQuiesced(Quiesced output) {
             if (host.goes) {
                 host.goes = false;
                 stop(host);
@@ -203,7 +203,7 @@ final class Owners {
         }
 
         @Override
-        public void reopen(Reopen output) {
+        public void onReopen(Reopen output) {
             world.quiet = false;
         }
 

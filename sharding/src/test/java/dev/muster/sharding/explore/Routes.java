@@ -2,10 +2,10 @@ package dev.muster.sharding.explore;
 
 import dev.muster.sharding.explore.Item.Kind;
 import dev.muster.sharding.routing.RouteOutput;
-import dev.muster.sharding.routing.RouteOutput.Ask;
-import dev.muster.sharding.routing.RouteOutput.Flushed;
+import dev.muster.sharding.routing.RouteOutput.Close;
+import dev.muster.sharding.routing.RouteOutput.Flush;
+import dev.muster.sharding.routing.RouteOutput.Locate;
 import dev.muster.sharding.routing.RouteOutput.Open;
-import dev.muster.sharding.routing.RouteOutput.Shut;
 import java.util.ArrayList;
 
 /** Carries out what a node's route wants. */
@@ -21,17 +21,17 @@ final class Routes implements RouteOutput.Handler {
     }
 
     @Override
-    public void ask(Ask output) {
+    public void sendLocateRequest(Locate output) {
         host.region.add(Item.of(Kind.LOCATE_SHARD, host.index, output.attempt()));
         if (world.fault == Fault.OPENS_ON_A_GUESS && host.home != Host.UNKNOWN) {
             host.route
-                    .owned(output.attempt(), world.id(host.home), world.epochs)
-                    .forEach(guessed -> guessed.handledBy(this));
+                    .onShardLocated(output.attempt(), world.id(host.home), world.epochs)
+                    .forEach(guessed -> guessed.dispatchTo(this));
         }
     }
 
     @Override
-    public void open(Open output) {
+    public void openRoute(Open output) {
         host.draining = new ArrayList<>(host.held);
         host.held.clear();
         host.drainTarget = World.indexOf(output.owner());
@@ -39,14 +39,14 @@ final class Routes implements RouteOutput.Handler {
     }
 
     @Override
-    public void shut(Shut output) {
+    public void closeRoute(Close output) {
         host.target = Agent.HELD;
         host.targetEpoch = 0;
-        world.graces.add(Grace.ofRoute(host.index, inside(world, host), (int) output.turn()));
+        world.graces.add(Grace.ofRoute(host.index, inside(world, host), (int) output.gracePeriodId()));
     }
 
     @Override
-    public void flushed(Flushed output) {
+    public void flushStreams(Flush output) {
         Item flushed = Item.of(Kind.FLUSHED, output.epoch(), output.round());
         int owner = World.indexOf(output.owner());
         if (owner == host.index) {

@@ -2,8 +2,8 @@ package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.explore.Agent.Phase;
-import dev.muster.sharding.routing.Route;
 import dev.muster.sharding.routing.RouteOutput;
+import dev.muster.sharding.routing.ShardRoute;
 import java.util.List;
 
 /** Carries out one step: threads and streams here, the state machines through {@link Owners}, {@link Routes} and {@link Activations}. */
@@ -80,7 +80,7 @@ final class Runner {
         Item message = sender.carried();
         if (sender.seenTarget == Agent.HELD && host.target == Agent.HELD) {
             host.held.add(message);
-            route(host, host.route.held(host.clock));
+            route(host, host.route.onMessageHeld(host.clock));
             leave(index, sender);
         } else if (sender.seenTarget == Agent.HELD) {
             sender.seenTarget = host.target;
@@ -177,7 +177,7 @@ final class Runner {
         if (grace.isOfStop()) {
             entities.leave(host);
         } else {
-            route(host, host.route.quiet(grace.turn(), host.clock));
+            route(host, host.route.onGracePeriodElapsed(grace.turn(), host.clock));
         }
     }
 
@@ -185,8 +185,8 @@ final class Runner {
         Item item = host.told.get(from).remove(0);
         switch (item.kind()) {
             case SHARD_LOCATED -> owned(host, from, item);
-            case DRAIN_SHARD -> route(host, host.route.close(world.id(from), item.a(), item.b()));
-            case SHARD_RELEASED -> route(host, host.route.released(world.id(from), item.a(), host.clock));
+            case DRAIN_SHARD -> route(host, host.route.onDrainRequest(world.id(from), item.a(), item.b()));
+            case SHARD_RELEASED -> route(host, host.route.onShardReleased(world.id(from), item.a(), host.clock));
             default -> throw new AssertionError("an owner actor does not say " + item);
         }
     }
@@ -195,7 +195,7 @@ final class Runner {
     private void owned(Host host, int from, Item item) {
         boolean isVoid = from == host.index && !(host.hosting && epochOf(host) == item.b());
         if (!isVoid) {
-            route(host, host.route.owned(item.a(), world.id(from), item.b()));
+            route(host, host.route.onShardLocated(item.a(), world.id(from), item.b()));
         }
     }
 
@@ -208,10 +208,10 @@ final class Runner {
             }
         }
         if (host.ownership != null) {
-            owners.carryOut(host, host.ownership.gone(world.id(node), 0));
+            owners.carryOut(host, host.ownership.onMemberRemoved(world.id(node), 0));
         }
         if (world.fault != Fault.KEEPS_ROUTES_TO_REMOVED_MEMBERS) {
-            route(host, host.route.gone(world.id(node), host.clock));
+            route(host, host.route.onMemberRemoved(world.id(node), host.clock));
         }
     }
 
@@ -219,14 +219,14 @@ final class Runner {
     static void restart(World world, Host host) {
         NodeId left = world.id(host.index);
         host.generation++;
-        host.route = new Route(World.RETRY);
+        host.route = new ShardRoute(World.RETRY);
         host.target = Agent.HELD;
         Runner runner = new Runner(world);
         for (Host other : world.hosts) {
             if (other != host) {
-                runner.route(other, other.route.gone(left, other.clock));
+                runner.route(other, other.route.onMemberRemoved(left, other.clock));
                 if (other.ownership != null) {
-                    runner.owners.carryOut(other, other.ownership.gone(left, 0));
+                    runner.owners.carryOut(other, other.ownership.onMemberRemoved(left, 0));
                 }
             }
         }
@@ -258,6 +258,6 @@ final class Runner {
 
     private void route(Host host, List<RouteOutput> outputs) {
         Routes handler = new Routes(world, host, owners);
-        outputs.forEach(output -> output.handledBy(handler));
+        outputs.forEach(output -> output.dispatchTo(handler));
     }
 }

@@ -21,24 +21,24 @@ class ScheduleTest {
 
     @Test
     @Tag("slow")
-    void a_minute_of_one_schedule() {
+    void invariants_hold_for_one_minute_of_one_random_schedule() {
         run(Duration.ofMinutes(1), 1);
     }
 
     @Test
-    void ten_seconds_of_other_schedules() {
+    void invariants_hold_for_ten_seconds_of_other_random_schedules() {
         run(Duration.ofSeconds(10), 2, 6);
     }
 
     @Test
     @Tag("chaos")
-    void ten_minutes_of_one_schedule() {
+    void invariants_hold_for_ten_minutes_of_one_random_schedule() {
         run(Duration.ofMinutes(10), 1);
     }
 
     @Test
     @Tag("chaos")
-    void ten_seconds_of_many_schedules() {
+    void invariants_hold_for_ten_seconds_of_many_random_schedules() {
         run(Duration.ofSeconds(10), 7, 60);
     }
 

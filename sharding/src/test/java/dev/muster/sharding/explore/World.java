@@ -1,7 +1,7 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
-import dev.muster.simulation.Digest;
+import dev.muster.simulation.StateDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -162,8 +162,8 @@ final class World {
         return copy;
     }
 
-    Digest.Value digest() {
-        Digest digest = new Digest();
+    StateDigest.Value digest() {
+        StateDigest digest = new StateDigest();
         hosts.forEach(host -> host.digest(digest));
         digest.add(activations.size());
         activations.values().forEach(activation -> activation.digest(digest));

@@ -11,29 +11,34 @@ class AskLatenciesTest {
     private final AskLatencies latencies = new AskLatencies(observers);
 
     @Test
-    void nothing_is_timed_before_somebody_wants_to_know() {
-        assertThat(observers.ofType("Cart").ask("a", String.class)).isNull();
+    void nothing_is_timed_before_the_first_query() {
+        assertThat(observers.forEntityType("Cart").startAsk("a", String.class)).isNull();
 
-        assertThat(latencies.byType()).isEmpty();
+        assertThat(latencies.latenciesByType()).isEmpty();
 
-        assertThat(observers.ofType("Cart").ask("a", String.class)).isNotNull();
+        assertThat(observers.forEntityType("Cart").startAsk("a", String.class)).isNotNull();
     }
 
     @Test
-    void the_percentiles_are_those_of_the_latest_asks() {
-        latencies.byType();
+    void the_percentiles_cover_only_the_latest_asks() {
+        latencies.latenciesByType();
 
         for (int millis = 5000; millis > 0; millis--) {
-            took(Step.Kind.ASK, millis);
-            took(Step.Kind.HANDLE, 1);
+            took(EntityStep.Kind.ASK, millis);
+            took(EntityStep.Kind.HANDLE, 1);
         }
 
-        assertThat(latencies.byType())
-                .isEqualTo(Map.of("Cart", new AskLatencies.Latency(Duration.ofMillis(512), Duration.ofMillis(1014))));
+        assertThat(latencies.latenciesByType())
+                .isEqualTo(Map.of(
+                        "Cart", new AskLatencies.LatencyPercentiles(Duration.ofMillis(512), Duration.ofMillis(1014))));
     }
 
-    private void took(Step.Kind kind, long millis) {
+    private void took(EntityStep.Kind kind, long millis) {
         observers.record(
-                new Step(kind, "Cart", "a", "Add"), Step.Result.SUCCESS, millis * 1_000_000, Recorder.NO_SIZE, 1);
+                new EntityStep(kind, "Cart", "a", "Add"),
+                EntityStep.Result.SUCCESS,
+                millis * 1_000_000,
+                StepRecorder.NO_SIZE,
+                1);
     }
 }

@@ -82,13 +82,14 @@ final class ConsistentHashAllocationTest {
 
     @Test
     void before_a_member_is_up_no_shard_gets_a_host() {
-        assertThatThrownBy(() -> join(allocate("0"))).hasMessageContaining("has no host");
+        assertThatThrownBy(() -> join(allocate("0")))
+                .hasMessageContaining("Cannot allocate shard [0]: none of the hosts");
         assertThatThrownBy(() -> join(allocate("zero"))).hasMessageContaining("zero");
         assertThat(join(rebalance(Set.of(), ALL))).isEmpty();
     }
 
     @Test
-    void shards_go_home_and_those_above_the_share_of_a_member_move() {
+    void allocates_shards_to_their_home_and_rebalances_those_above_quota() {
         joinCluster(here);
         awaitUp(1);
         assertThat(join(allocate("7"))).isEqualTo(hereRegion);
@@ -97,7 +98,8 @@ final class ConsistentHashAllocationTest {
                 .isEmpty();
         joinCluster(there);
         awaitUp(2);
-        Placement placement = Placement.of(List.of(Host.at(address(here)), Host.at(address(there))), SHARDS);
+        HomePlacement placement =
+                HomePlacement.of(List.of(PlacementHost.at(address(here)), PlacementHost.at(address(there))), SHARDS);
 
         for (String shard : ALL) {
             boolean isHere = placement.ownerOf(ShardId.parse(shard)).equals(address(here));
@@ -136,7 +138,7 @@ final class ConsistentHashAllocationTest {
     @Tag("slow")
     @ValueSource(
             strings = {"pekko.cluster.app-version = \"0.0.0-RC1\"", "pekko.cluster.roles = [\"muster:protocol:2\"]"})
-    void while_two_releases_serve_shards_go_to_the_one_that_came_last_until_it_has_enough(String settings) {
+    void a_rollout_allocates_shards_to_the_latest_release_until_its_quota_is_reached(String settings) {
         there.shutdownTestKit();
         startThere(settings);
         joinCluster(here);

@@ -72,7 +72,7 @@ class CoordinatorActorTest {
     }
 
     @Test
-    void one_write_places_all_shards_that_are_wanted() {
+    void one_write_allocates_all_pending_shards() {
         assertThat(shardsIn(batch)).containsExactlyInAnyOrder("0", "1", "2", "3");
 
         succeed(batch);
@@ -81,7 +81,7 @@ class CoordinatorActorTest {
     }
 
     @Test
-    void nobody_hears_of_a_home_while_its_write_is_open_or_has_timed_out() {
+    void a_home_is_not_published_while_its_write_is_pending_or_has_timed_out() {
         coordinator.tell(new Replicator.UpdateTimeout<>(batch.key(), batch.request()), store.getRef());
         assertThat(shardsIn(nextWrite())).isEqualTo(shardsIn(batch));
 
@@ -91,7 +91,7 @@ class CoordinatorActorTest {
     }
 
     @Test
-    void the_next_coordinator_keeps_to_a_write_of_which_nobody_has_heard() {
+    void the_next_coordinator_honors_a_write_that_was_never_published() {
         system.stop(coordinator);
 
         start();
@@ -104,7 +104,7 @@ class CoordinatorActorTest {
     }
 
     @Test
-    void the_shards_of_a_lost_region_are_placed_by_one_write_and_unasked() {
+    void the_shards_of_a_lost_region_are_reallocated_in_one_write_without_a_request() {
         TestKit other = new TestKit(system);
         succeed(batch);
         register(other);
@@ -117,7 +117,7 @@ class CoordinatorActorTest {
     }
 
     @Test
-    void shards_do_not_wait_for_a_region_that_was_lost_while_it_left() {
+    void shards_do_not_wait_for_a_region_that_crashed_while_leaving() {
         TestKit other = new TestKit(system);
         succeed(batch);
         register(other);

@@ -2,7 +2,7 @@ package dev.muster.sharding.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.placement.Peer.Standing;
+import dev.muster.sharding.placement.PlacementMember.Eligibility;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -15,48 +15,48 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster whose coordinator asks {@link Moves} and {@link Allocation}: shards leave when they are due, are on no host for a
+ * A cluster whose coordinator asks {@link PlacementPolicy} and {@link ShardAllocation}: shards leave when they are due, are on no host for a
  * while, and arrive one by one in an order of chance. Since the last change of the hosts no shard may have moved twice.
  */
 final class Fleet {
-    private final Moves moves;
+    private final PlacementPolicy policy;
     private final Random random;
-    private final SortedMap<String, Peer> peers = new TreeMap<>();
+    private final SortedMap<String, PlacementMember> peers = new TreeMap<>();
     private final SortedMap<String, SortedSet<ShardId>> hosted = new TreeMap<>();
     private final Set<ShardId> homeless = new TreeSet<>();
     private final SortedSet<ShardId> moving = new TreeSet<>();
     private final SortedSet<ShardId> moved = new TreeSet<>();
-    private @Nullable Placement known;
+    private @Nullable HomePlacement known;
 
-    Fleet(Moves moves, long seed) {
-        this.moves = moves;
+    Fleet(PlacementPolicy policy, long seed) {
+        this.policy = policy;
         this.random = new Random(seed);
-        IntStream.range(0, moves.shards()).mapToObj(ShardId::new).forEach(homeless::add);
+        IntStream.range(0, policy.shards()).mapToObj(ShardId::new).forEach(homeless::add);
     }
 
     /** All of {@code hosts} at once, every shard asked for, everything at rest. */
-    static Fleet of(Moves moves, List<Host> hosts, long seed) {
-        Fleet fleet = new Fleet(moves, seed);
+    static Fleet of(PlacementPolicy policy, List<PlacementHost> hosts, long seed) {
+        Fleet fleet = new Fleet(policy, seed);
         hosts.forEach(fleet::join);
         fleet.rest();
         return fleet;
     }
 
-    void join(Host host) {
-        set(host, Standing.SETTLED);
+    void join(PlacementHost host) {
+        set(host, Eligibility.ELIGIBLE);
         hosted.put(host.address(), new TreeSet<>());
         known = null;
         moved.clear();
     }
 
-    void set(Host host, Standing standing) {
-        peers.put(host.address(), new Peer(host, standing));
+    void set(PlacementHost host, Eligibility eligibility) {
+        peers.put(host.address(), new PlacementMember(host, eligibility));
         known = null;
     }
 
     /** A planned leave: the host gives its shards away one by one before it goes. */
     void leave(String address) {
-        set(peers.get(address).host(), Standing.CHANGING);
+        set(peers.get(address).host(), Eligibility.JOINING_OR_LEAVING);
         moved.clear();
         for (ShardId shard : List.copyOf(hosted.get(address))) {
             takeAway(shard);
@@ -85,7 +85,7 @@ final class Fleet {
     void step() {
         if (moving.isEmpty() || random.nextBoolean()) {
             moving.addAll(due());
-            assertThat(moving).hasSizeLessThanOrEqualTo(moves.mostAtOnce());
+            assertThat(moving).hasSizeLessThanOrEqualTo(policy.maxConcurrentMoves());
         }
         if (!moving.isEmpty()) {
             ShardId shard = any(moving);
@@ -111,13 +111,13 @@ final class Fleet {
     }
 
     private SortedSet<ShardId> due() {
-        return moves.due(placement(), hosted, moving, peers.values());
+        return policy.shardsToMove(placement(), hosted, moving, peers.values());
     }
 
-    private Placement placement() {
-        Placement placement = known;
+    private HomePlacement placement() {
+        HomePlacement placement = known;
         if (placement == null) {
-            placement = moves.placement(hosted.keySet(), peers.values()).orElseThrow();
+            placement = policy.computePlacement(hosted.keySet(), peers.values()).orElseThrow();
             known = placement;
         }
         return placement;
@@ -128,8 +128,8 @@ final class Fleet {
         return moved;
     }
 
-    List<Host> hosts() {
-        return peers.values().stream().map(Peer::host).toList();
+    List<PlacementHost> hosts() {
+        return peers.values().stream().map(PlacementMember::host).toList();
     }
 
     SortedMap<String, SortedSet<ShardId>> hosted() {
@@ -149,8 +149,9 @@ final class Fleet {
 
     /** Asks for a shard that nobody hosts. */
     void place(ShardId shard) {
-        String address = moves.allocation(placement(), hosted, peers.values()).hostFor(shard);
-        assertThat(peers.get(address).standing()).isIn(Standing.SETTLED, Standing.OUTDATED);
+        String address =
+                policy.currentAllocation(placement(), hosted, peers.values()).hostFor(shard);
+        assertThat(peers.get(address).eligibility()).isIn(Eligibility.ELIGIBLE, Eligibility.OUTDATED);
         hosted.get(address).add(shard);
         homeless.remove(shard);
     }

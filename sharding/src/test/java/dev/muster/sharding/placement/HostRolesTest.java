@@ -12,18 +12,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class HostRolesTest {
     @ParameterizedTest(name = "weight {0}, zone ''{1}''")
     @CsvSource({"1, ''", "3, ''", "1, eu-1a", "100, eu_1.a"})
-    void weight_and_zone_are_read_as_they_were_written(int weight, String zone) {
-        Host host = new Host("a:1", weight, zone);
+    void weight_and_zone_round_trip_through_roles(int weight, String zone) {
+        PlacementHost host = new PlacementHost("a:1", weight, zone);
 
-        assertThat(HostRoles.read("a:1", HostRoles.of(host))).isEqualTo(host);
+        assertThat(HostRoles.parse("a:1", HostRoles.toRoles(host))).isEqualTo(host);
     }
 
     @Test
-    void what_is_usual_needs_no_role_and_other_roles_say_nothing() {
-        assertThat(HostRoles.of(Host.at("a:1"))).isEmpty();
-        assertThat(HostRoles.of(new Host("a:1", 3, "eu-1a"))).containsExactly("muster-weight-3", "muster-zone-eu-1a");
-        assertThat(HostRoles.read("a:1", Set.of("dc-default", "muster", "weight-3")))
-                .isEqualTo(Host.at("a:1"));
+    void defaults_need_no_role_and_unrelated_roles_are_ignored() {
+        assertThat(HostRoles.toRoles(PlacementHost.at("a:1"))).isEmpty();
+        assertThat(HostRoles.toRoles(new PlacementHost("a:1", 3, "eu-1a")))
+                .containsExactly("muster-weight-3", "muster-zone-eu-1a");
+        assertThat(HostRoles.parse("a:1", Set.of("dc-default", "muster", "weight-3")))
+                .isEqualTo(PlacementHost.at("a:1"));
     }
 
     @ParameterizedTest
@@ -37,8 +38,8 @@ final class HostRolesTest {
                 "muster-weight-101 | weight must be between 1 and 100, was 101",
                 "muster-zone-a/b | zone must be at most 64 letters, digits, dots, dashes or underscores, was 'a/b'"
             })
-    void roles_that_contradict_each_other_or_say_nothing_that_exists_are_refused(String roles, String message) {
-        assertThatThrownBy(() -> HostRoles.read("a:1", List.of(roles.split(" "))))
+    void rejects_contradictory_or_invalid_roles(String roles, String message) {
+        assertThatThrownBy(() -> HostRoles.parse("a:1", List.of(roles.split(" "))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
     }

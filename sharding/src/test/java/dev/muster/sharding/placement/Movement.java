@@ -13,20 +13,21 @@ import java.util.function.Function;
 record Movement(int moved, int joined, int forced) {
 
     /** One node joins {@code count} others, in {@code trials} clusters, half of them differing in ports only. */
-    static Movement ofJoins(Function<List<Host>, List<String>> placement, int count, int trials) {
+    static Movement ofJoins(Function<List<PlacementHost>, List<String>> placement, int count, int trials) {
         int moved = 0;
         int joined = 0;
         int forced = 0;
         for (int trial = 0; trial < trials; trial++) {
-            List<Host> after = trial % 2 == 0 ? ports(7001 + 100 * trial, count + 1) : addresses(trial, count + 1);
-            Host joining = after.get(trial % after.size());
-            List<Host> before = new ArrayList<>(after);
+            List<PlacementHost> after =
+                    trial % 2 == 0 ? ports(7001 + 100 * trial, count + 1) : addresses(trial, count + 1);
+            PlacementHost joining = after.get(trial % after.size());
+            List<PlacementHost> before = new ArrayList<>(after);
             before.remove(joining);
             List<String> from = placement.apply(before);
             List<String> to = placement.apply(after);
             int arrived = Collections.frequency(to, joining.address());
             joined += arrived;
-            forced += Math.max(arrived, above(Placement.capacity(1, after.size(), from.size()), before, from));
+            forced += Math.max(arrived, above(HomePlacement.capacity(1, after.size(), from.size()), before, from));
             for (int shard = 0; shard < from.size(); shard++) {
                 moved += from.get(shard).equals(to.get(shard)) ? 0 : 1;
             }
@@ -44,34 +45,34 @@ record Movement(int moved, int joined, int forced) {
         return (double) moved / forced;
     }
 
-    private static int above(int capacity, List<Host> hosts, List<String> owners) {
+    private static int above(int capacity, List<PlacementHost> hosts, List<String> owners) {
         return hosts.stream()
                 .mapToInt(host -> Math.max(0, Collections.frequency(owners, host.address()) - capacity))
                 .sum();
     }
 
     /** Local clusters: the same host, ascending ports. */
-    static List<Host> ports(int first, int count) {
-        List<Host> hosts = new ArrayList<>();
+    static List<PlacementHost> ports(int first, int count) {
+        List<PlacementHost> hosts = new ArrayList<>();
         for (int port = first; port < first + count; port++) {
-            hosts.add(Host.at("127.0.0.1:" + port));
+            hosts.add(PlacementHost.at("127.0.0.1:" + port));
         }
         return hosts;
     }
 
     /** Clusters on a network: ascending addresses, the same port. */
-    static List<Host> addresses(int network, int count) {
-        List<Host> hosts = new ArrayList<>();
+    static List<PlacementHost> addresses(int network, int count) {
+        List<PlacementHost> hosts = new ArrayList<>();
         for (int host = 1; host <= count; host++) {
-            hosts.add(Host.at("10.4." + network + "." + host + ":7355"));
+            hosts.add(PlacementHost.at("10.4." + network + "." + host + ":7355"));
         }
         return hosts;
     }
 
     /** The owner of each shard. */
-    static List<String> owners(Placement placement) {
+    static List<String> owners(HomePlacement placement) {
         List<String> owners = new ArrayList<>();
-        for (int shard = 0; shard < placement.shards(); shard++) {
+        for (int shard = 0; shard < placement.shardCount(); shard++) {
             owners.add(placement.ownerOf(new ShardId(shard)));
         }
         return owners;

@@ -7,34 +7,34 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What {@link Placement} was chosen over, under the same bound: see ADR 3. Hosts of weight 1 only. */
+/** What {@link HomePlacement} was chosen over, under the same bound: see ADR 3. Hosts of weight 1 only. */
 final class Rivals {
     private static final int VIRTUAL_NODES = 128;
 
     private Rivals() {}
 
     /** The ring of Mirrokni et al., section 1: clockwise to the first host with room. */
-    static List<String> ring(List<Host> hosts, int shards) {
+    static List<String> ring(List<PlacementHost> hosts, int shards) {
         TreeMap<Long, Integer> ring = new TreeMap<>(Long::compareUnsigned);
         for (int host = 0; host < hosts.size(); host++) {
             for (int point = 0; point < VIRTUAL_NODES; point++) {
-                ring.put(XxHash64.of(hosts.get(host).address() + "#" + point), host);
+                ring.put(XxHash64.hash(hosts.get(host).address() + "#" + point), host);
             }
         }
         return place(hosts, shards, (shard, loads, capacity) -> {
             Stream<Integer> clockwise = Stream.concat(
-                    ring.tailMap(XxHash64.of("shard-" + shard)).values().stream(), ring.values().stream());
+                    ring.tailMap(XxHash64.hash("shard-" + shard)).values().stream(), ring.values().stream());
             return clockwise.filter(host -> loads[host] < capacity).findFirst().orElseThrow();
         });
     }
 
     /** Rendezvous, first come first served: each shard in turn takes its best host with room. */
-    static List<String> rendezvousInTurn(List<Host> hosts, int shards) {
+    static List<String> rendezvousInTurn(List<PlacementHost> hosts, int shards) {
         long[] hostHashes = hosts.stream()
-                .mapToLong(host -> XxHash64.avalanche(XxHash64.of(host.address())))
+                .mapToLong(host -> XxHash64.avalanche(XxHash64.hash(host.address())))
                 .toArray();
         return place(hosts, shards, (shard, loads, capacity) -> {
-            long shardHash = XxHash64.of("shard-" + shard);
+            long shardHash = XxHash64.hash("shard-" + shard);
             int best = -1;
             long bestScore = 0;
             for (int host = 0; host < loads.length; host++) {
@@ -53,13 +53,13 @@ final class Rivals {
         int hostFor(int shard, int[] loads, int capacity);
     }
 
-    private static List<String> place(List<Host> hosts, int shards, Choice choice) {
+    private static List<String> place(List<PlacementHost> hosts, int shards, Choice choice) {
         List<Integer> turns = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             turns.add(shard);
         }
-        turns.sort(Comparator.comparing((Integer shard) -> XxHash64.of("shard-" + shard), Long::compareUnsigned));
-        int capacity = Placement.capacity(1, hosts.size(), shards);
+        turns.sort(Comparator.comparing((Integer shard) -> XxHash64.hash("shard-" + shard), Long::compareUnsigned));
+        int capacity = HomePlacement.capacity(1, hosts.size(), shards);
         int[] loads = new int[hosts.size()];
         List<String> owners = new ArrayList<>(Collections.nCopies(shards, ""));
         for (int shard : turns) {

@@ -33,7 +33,7 @@ final class ShardIdTest {
     }
 
     @Test
-    void what_is_no_shard_is_refused() {
+    void rejects_invalid_shard_ids() {
         assertThatIllegalArgumentException().isThrownBy(() -> ShardId.parse("-1"));
         assertThatIllegalArgumentException().isThrownBy(() -> ShardId.parse("seven"));
         assertThatIllegalArgumentException().isThrownBy(() -> ShardId.of("a", 0));

@@ -23,29 +23,29 @@ final class TypeRolesTest {
     private static final class Alarm extends Entity<Alarm> {}
 
     @Test
-    void types_are_read_as_they_were_written_among_other_roles() {
-        Set<String> roles = new TreeSet<>(TypeRoles.of(List.of(CART, ALARM)));
+    void entity_types_round_trip_through_roles_among_unrelated_roles() {
+        Set<String> roles = new TreeSet<>(TypeRoles.toRoles(List.of(CART, ALARM)));
         roles.addAll(Set.of("web", "dc-default", "muster-weight-3"));
 
-        assertThat(TypeRoles.read(roles)).isEqualTo(Map.of("Cart", Remember.NOTHING, "Alarm", Remember.ENTITIES));
-        assertThat(TypeRoles.isHost(roles, "Cart")).isTrue();
-        assertThat(TypeRoles.isHost(roles, "Alarm")).isTrue();
-        assertThat(TypeRoles.isHost(roles, "Car")).isFalse();
+        assertThat(TypeRoles.parse(roles)).isEqualTo(Map.of("Cart", Remember.NOTHING, "Alarm", Remember.ENTITIES));
+        assertThat(TypeRoles.hostsType(roles, "Cart")).isTrue();
+        assertThat(TypeRoles.hostsType(roles, "Alarm")).isTrue();
+        assertThat(TypeRoles.hostsType(roles, "Car")).isFalse();
     }
 
     @Test
-    void a_member_of_a_release_without_such_roles_hosts_every_type_and_one_without_types_none() {
-        assertThat(TypeRoles.isHost(Set.of("dc-default"), "Cart")).isTrue();
-        assertThat(TypeRoles.read(Set.of("dc-default"))).isEmpty();
-        assertThat(TypeRoles.isHost(TypeRoles.of(List.of()), "Cart")).isFalse();
-        assertThat(TypeRoles.read(TypeRoles.of(List.of()))).isEmpty();
+    void a_member_without_type_roles_hosts_every_type_and_one_with_the_empty_role_hosts_none() {
+        assertThat(TypeRoles.hostsType(Set.of("dc-default"), "Cart")).isTrue();
+        assertThat(TypeRoles.parse(Set.of("dc-default"))).isEmpty();
+        assertThat(TypeRoles.hostsType(TypeRoles.toRoles(List.of()), "Cart")).isFalse();
+        assertThat(TypeRoles.parse(TypeRoles.toRoles(List.of()))).isEmpty();
     }
 
     @Test
-    void what_a_member_was_started_for_does_not_name_them() {
-        Set<String> roles = new TreeSet<>(TypeRoles.of(List.of(CART, ALARM)));
+    void type_roles_are_not_listed_among_the_application_roles_of_a_member() {
+        Set<String> roles = new TreeSet<>(TypeRoles.toRoles(List.of(CART, ALARM)));
         roles.add("web");
 
-        assertThat(MembershipView.rolesAmong(roles)).containsExactly("web");
+        assertThat(MembershipView.applicationRoles(roles)).containsExactly("web");
     }
 }

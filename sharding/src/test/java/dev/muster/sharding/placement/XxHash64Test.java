@@ -20,13 +20,13 @@ final class XxHash64Test {
         "Call me Ishmael. Some years ago--never mind how long precisely-, 02a2e85470d6fd96"
     })
     void agrees_with_the_published_vectors(String text, String hash) {
-        assertThat(Long.toHexString(XxHash64.of(text))).isEqualTo(stripZeros(hash));
+        assertThat(Long.toHexString(XxHash64.hash(text))).isEqualTo(stripZeros(hash));
     }
 
     @Test
     void text_is_hashed_as_utf_8() {
-        assertThat(XxHash64.of("grüße 🎈")).isEqualTo(XxHash64.of("grüße 🎈".getBytes(StandardCharsets.UTF_8)));
-        assertThat(XxHash64.of("ü")).isEqualTo(XxHash64.of(new byte[] {(byte) 0xC3, (byte) 0xBC}));
+        assertThat(XxHash64.hash("grüße 🎈")).isEqualTo(XxHash64.hash("grüße 🎈".getBytes(StandardCharsets.UTF_8)));
+        assertThat(XxHash64.hash("ü")).isEqualTo(XxHash64.hash(new byte[] {(byte) 0xC3, (byte) 0xBC}));
     }
 
     private static String stripZeros(String hash) {

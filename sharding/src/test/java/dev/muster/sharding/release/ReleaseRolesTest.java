@@ -7,10 +7,11 @@ import org.junit.jupiter.api.Test;
 
 class ReleaseRolesTest {
     @Test
-    void a_member_that_this_node_has_not_heard_of_is_not_taken_for_one_of_the_first_release() {
-        assertThat(ReleaseRoles.areOfFirstRelease(Set.of())).isFalse();
-        assertThat(ReleaseRoles.areOfFirstRelease(Set.of("dc-default", ReleaseRoles.of("2a"))))
+    void a_member_without_known_roles_is_not_mistaken_for_the_first_muster_version() {
+        assertThat(ReleaseRoles.predatesProtocolRole(Set.of())).isFalse();
+        assertThat(ReleaseRoles.predatesProtocolRole(Set.of("dc-default", ReleaseRoles.protocolRole("2a"))))
                 .isFalse();
-        assertThat(ReleaseRoles.areOfFirstRelease(Set.of("dc-default", "web"))).isTrue();
+        assertThat(ReleaseRoles.predatesProtocolRole(Set.of("dc-default", "web")))
+                .isTrue();
     }
 }

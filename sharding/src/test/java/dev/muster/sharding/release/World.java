@@ -1,8 +1,8 @@
 package dev.muster.sharding.release;
 
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.NotYet;
-import dev.muster.sharding.codec.Rollout;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.RolloutGuard;
 import dev.muster.sharding.codec.TypeProtocol;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ final class World {
     private final Fault fault;
     private final List<Runnable> pending = new ArrayList<>();
     private final List<Node> nodes = new ArrayList<>();
-    private final List<Encoded> stored = new ArrayList<>();
+    private final List<EncodedValue> stored = new ArrayList<>();
     private final Store store = new Store();
     int settled;
     int refused;
@@ -94,18 +94,18 @@ final class World {
 
     /** Only whoever has read it last can replace the contract, which the revision says here. */
     private final class Store implements ContractStore {
-        private Contract present = Contract.NONE;
+        private ReleaseContract present = ReleaseContract.EMPTY;
         private long reads;
 
         @Override
-        public CompletionStage<Found> read() {
-            return later(() -> new Found(++reads, Contract.ofText(present.toText())));
+        public CompletionStage<StoredContract> read() {
+            return later(() -> new StoredContract(++reads, ReleaseContract.parse(present.toText())));
         }
 
         @Override
-        public CompletionStage<?> replace(Found found, Contract next) {
+        public CompletionStage<?> replace(StoredContract stored, ReleaseContract next) {
             return later(() -> {
-                if (found.revision() != reads) {
+                if (stored.revision() != reads) {
                     throw new IllegalStateException("read by somebody else meanwhile");
                 }
                 present = next;
@@ -116,8 +116,8 @@ final class World {
 
     private final class Node {
         private final Release release;
-        private final Rollout rollout = new Rollout();
-        private final Releases agreement;
+        private final RolloutGuard rollout = new RolloutGuard();
+        private final ReleaseManager agreement;
         private final Set<Node> seenBy = new HashSet<>();
         private final Set<Node> members = new HashSet<>();
         private boolean isMember;
@@ -126,7 +126,7 @@ final class World {
 
         Node(Release release) {
             this.release = release;
-            this.agreement = new Releases(
+            this.agreement = new ReleaseManager(
                     "release-" + releases.indexOf(release),
                     () -> List.of(release.protocol()),
                     name -> rollout,
@@ -135,7 +135,7 @@ final class World {
         }
 
         void join() {
-            agreement.agree().whenComplete((agreed, refusal) -> {
+            agreement.joinContract().whenComplete((agreed, refusal) -> {
                 if (refusal != null) {
                     refused++;
                     end();
@@ -157,12 +157,12 @@ final class World {
                 node.seenBy.add(this);
             });
             if (members.stream().anyMatch(node -> !node.release.equals(release))) {
-                agreement.mixed();
+                agreement.onOtherReleaseJoined();
             }
             if (!isServing && members.stream().allMatch(seenBy::contains)) {
                 up();
-            } else if (isServing && agreement.isNew() && isAlone()) {
-                agreement.settle(this::isAlone).thenAccept(isDone -> settled += isDone ? 1 : 0);
+            } else if (isServing && agreement.differsFromContract() && isAlone()) {
+                agreement.settleContract(this::isAlone).thenAccept(isDone -> settled += isDone ? 1 : 0);
             }
         }
 
@@ -178,7 +178,7 @@ final class World {
                 isServing = true;
                 return;
             }
-            agreement.agree().whenComplete((agreed, refusal) -> {
+            agreement.joinContract().whenComplete((agreed, refusal) -> {
                 if (refusal != null) {
                     refused++;
                     end();
@@ -193,16 +193,16 @@ final class World {
             if (!isServing || hasEnded) {
                 return;
             }
-            stored.forEach(release.protocol()::event);
+            stored.forEach(release.protocol()::decodeEvent);
             Object event = release.events()
                     .get(random.nextInt(release.events().size()))
                     .get();
             try {
                 stored.add(
                         fault == Fault.WRITES_WHAT_IT_LIKES
-                                ? release.protocol().event(event)
-                                : rollout.event(release.protocol(), event));
-            } catch (NotYet notYet) {
+                                ? release.protocol().encodeEvent(event)
+                                : rollout.encodeEvent(release.protocol(), event));
+            } catch (ReleaseMismatchException mismatch) {
                 // repeated by whoever asked
             }
         }

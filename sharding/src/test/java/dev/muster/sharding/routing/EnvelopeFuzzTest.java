@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.request.Delivery;
-import dev.muster.sharding.transport.Batch;
-import dev.muster.sharding.transport.Item;
-import dev.muster.sharding.transport.ItemFrames;
-import dev.muster.sharding.transport.Piece;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.transport.MessageChunk;
+import dev.muster.sharding.transport.StreamBatch;
+import dev.muster.sharding.transport.StreamItem;
+import dev.muster.sharding.transport.StreamItemCodec;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.List;
  */
 class EnvelopeFuzzTest {
     static final List<String> MANIFESTS = List.of("A", "E", "S", "L", "B", "C", "OB", "OO", "OC", "OR", "HP", "HD");
-    private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingTallies());
+    private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingStats());
 
     @FuzzTest(maxDuration = "60s")
     void any_bytes_are_an_envelope_that_comes_back_or_are_refused(byte[] bytes) throws NotSerializableException {
@@ -38,52 +38,52 @@ class EnvelopeFuzzTest {
         assertThat(SERIALIZER.manifest(envelope)).isEqualTo(manifest);
         assertThat(SERIALIZER.fromBinary(SERIALIZER.toBinary(envelope), manifest))
                 .isEqualTo(envelope);
-        if (envelope instanceof Batch batch) {
+        if (envelope instanceof StreamBatch batch) {
             readItems(batch);
         }
     }
 
-    private static void readItems(Batch batch) {
+    private static void readItems(StreamBatch batch) {
         Counting counting = new Counting();
         try {
-            assertThat(ItemFrames.read(batch.items(), counting)).isEqualTo(counting.items);
+            assertThat(StreamItemCodec.read(batch.items(), counting)).isEqualTo(counting.items);
         } catch (MalformedFrameException refused) {
             assertThat(counting.items).isLessThanOrEqualTo(batch.items().size());
         }
     }
 
-    private static final class Counting implements ItemFrames.Handler {
+    private static final class Counting implements StreamItemCodec.Handler {
         private int items;
 
         @Override
-        public void request(int shard, long epoch, Delivery delivery, long ask, long timeoutMillis) {
+        public void onRequest(int shard, long epoch, RequestDelivery delivery, long ask, long timeoutMillis) {
             assertThat(shard).isNotNegative();
             items++;
         }
 
         @Override
-        public void reply(Item.Reply reply) {
+        public void onReply(StreamItem.Reply reply) {
             items++;
         }
 
         @Override
-        public void flushed(Item.Flushed flushed) {
+        public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
             items++;
         }
 
         @Override
-        public void returned(Item.Returned returned) {
+        public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
             items++;
         }
 
         @Override
-        public void piece(Piece piece) {
-            assertThat(piece.total()).isPositive();
+        public void onChunk(MessageChunk chunk) {
+            assertThat(chunk.totalBytes()).isPositive();
             items++;
         }
 
         @Override
-        public void unknown() {
+        public void onUnknownKind() {
             items++;
         }
     }

@@ -5,27 +5,27 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.codec.ShardingTallies;
-import dev.muster.sharding.delivery.Agenda;
-import dev.muster.sharding.delivery.AgendaEntries;
-import dev.muster.sharding.delivery.Answered;
-import dev.muster.sharding.delivery.LedgerEntry.Forgotten;
-import dev.muster.sharding.delivery.LedgerEntry.ForgottenTo;
-import dev.muster.sharding.delivery.LedgerEntry.Incoming;
-import dev.muster.sharding.delivery.LedgerEntry.Life;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerEntry.Reminder;
-import dev.muster.sharding.delivery.LedgerEntry.Settled;
-import dev.muster.sharding.delivery.LedgerEntry.Unneeded;
-import dev.muster.sharding.delivery.LedgerPart;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.sharding.delivery.DeliveryEntry.Generation;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.delivery.DeliveryEntry.SenderEvicted;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.delivery.StoredReply;
+import dev.muster.sharding.delivery.WakeupEntries;
+import dev.muster.sharding.delivery.WakeupSchedule;
 import dev.muster.sharding.entity.RememberedEntities;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.request.RequestKey;
-import dev.muster.sharding.request.SendKey;
-import dev.muster.sharding.request.Verdict;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
@@ -33,12 +33,12 @@ import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.routing.ControlMessage.PrepareHandOff;
 import dev.muster.sharding.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.storage.StoredDeliveryState;
 import dev.muster.sharding.storage.StoredEvent;
-import dev.muster.sharding.storage.StoredLedger;
 import dev.muster.sharding.storage.StoredState;
-import dev.muster.sharding.transport.Batch;
-import dev.muster.sharding.transport.Credit;
-import dev.muster.sharding.transport.Position;
+import dev.muster.sharding.transport.StreamBatch;
+import dev.muster.sharding.transport.StreamCredit;
+import dev.muster.sharding.transport.StreamPosition;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.net.URI;
@@ -58,44 +58,46 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class EnvelopeSerializerTest {
     private static final NodeId NODE = new NodeId("127.0.0.1", 17355, -42);
-    private static final ShardingTallies TALLIES = new ShardingTallies();
+    private static final ShardingStats TALLIES = new ShardingStats();
     private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(TALLIES);
 
-    private static final LedgerPart LEDGER = new LedgerPart(
+    private static final DeliveryRecord LEDGER = new DeliveryRecord(
             -5,
-            List.of(new Answered(
-                    new RequestKey("order-\u00e4", 17), "add", 18, Answer.success(new Cbor(new byte[] {4})))),
+            List.of(new StoredReply(
+                    new IdempotencyKey("order-\u00e4", 17), "add", 18, EncodedReply.success(new Cbor(new byte[] {4})))),
             List.of());
 
-    private static final SendKey.Origin ORIGIN = new SendKey.Origin(new EntityName("Purse", "\u00e4"), -7);
+    private static final OutboxMessageKey.Origin ORIGIN =
+            new OutboxMessageKey.Origin(new EntityName("Purse", "\u00e4"), -7);
 
-    private static final LedgerPart MESSAGES = new LedgerPart(
+    private static final DeliveryRecord MESSAGES = new DeliveryRecord(
             0,
-            LEDGER.answers(),
+            LEDGER.replies(),
             List.of(
-                    new Life(-7, 12),
-                    new Outgoing(12, new EntityName("Purse", "b"), new Encoded("add", Cbor.NONE), "tag"),
-                    new Outgoing(13, new EntityName("Purse", "b"), new Encoded("add", Cbor.NONE), "", "00-a-b-01"),
-                    new Reminder("traced", 1, new Encoded("add", Cbor.NONE), "", "00-a-b-01 state=1"),
-                    new Settled(11),
-                    new Incoming(ORIGIN, 3, Answer.of(Verdict.REJECTED, "no")),
-                    new Forgotten(ORIGIN),
-                    new ForgottenTo(2),
-                    new Reminder("expire", 1_800_000_000_000L, new Encoded("add", Cbor.NONE), "UTC 0 6 * * 1"),
-                    new Unneeded("gone")));
+                    new Generation(-7, 12),
+                    new OutgoingMessage(12, new EntityName("Purse", "b"), new EncodedValue("add", Cbor.EMPTY), "tag"),
+                    new OutgoingMessage(
+                            13, new EntityName("Purse", "b"), new EncodedValue("add", Cbor.EMPTY), "", "00-a-b-01"),
+                    new Reminder("traced", 1, new EncodedValue("add", Cbor.EMPTY), "", "00-a-b-01 state=1"),
+                    new MessageSettled(11),
+                    new HandledMessage(ORIGIN, 3, EncodedReply.failure(ReplyStatus.REJECTED, "no")),
+                    new SenderEvicted(ORIGIN),
+                    new EvictionWatermark(2),
+                    new Reminder("expire", 1_800_000_000_000L, new EncodedValue("add", Cbor.EMPTY), "UTC 0 6 * * 1"),
+                    new ReminderRemoved("gone")));
 
     static Stream<Envelope> envelopes() {
-        Encoded encoded = new Encoded("add", new Cbor(new byte[] {1, 2, 3}));
+        EncodedValue encoded = new EncodedValue("add", new Cbor(new byte[] {1, 2, 3}));
         return Stream.of(
-                Answer.success(Cbor.NONE),
-                Answer.of(Verdict.REJECTED, "by must not be 0"),
+                EncodedReply.success(Cbor.EMPTY),
+                EncodedReply.failure(ReplyStatus.REJECTED, "by must not be 0"),
                 new StoredEvent("Counter", encoded),
-                new StoredState(new Encoded("Counter", new Cbor(new byte[100_000]))),
+                new StoredState(new EncodedValue("Counter", new Cbor(new byte[100_000]))),
                 new StoredState(encoded, LEDGER),
-                new StoredLedger(LEDGER),
+                new StoredDeliveryState(LEDGER),
                 new StoredState(encoded, MESSAGES),
-                new StoredLedger(MESSAGES),
-                new AgendaEntries("Counter", List.of(new AgendaEntries.Entry("visits", Agenda.NEVER))),
+                new StoredDeliveryState(MESSAGES),
+                new WakeupEntries("Counter", List.of(new WakeupEntries.Entry("visits", WakeupSchedule.NEVER))),
                 new RememberedEntities("Counter", List.of("visits", "\u00e4"), List.of("gone")),
                 new LocateShard("Counter", 255, 7, NODE),
                 new ShardLocated("Counter", 0, 7, NODE, 12),
@@ -104,13 +106,14 @@ class EnvelopeSerializerTest {
                 new PrepareHandOff("Counter", List.of(1, 2, 255), 9),
                 new HandOffPrepared("Counter", List.of(), 9),
                 new HandOffWithdrawn("Counter", List.of(3), 9),
-                new Credit(NODE, -7, 3, 1, new Position(2, 130, 9_000)),
-                new Batch(NODE, 7, 0, 1, new Position(2, 130, 9_000), 1, new Cbor(new byte[] {1, 2, 9, 0})));
+                new StreamCredit(NODE, -7, 3, 1, new StreamPosition(2, 130, 9_000)),
+                new StreamBatch(
+                        NODE, 7, 0, 1, new StreamPosition(2, 130, 9_000), 1, new Cbor(new byte[] {1, 2, 9, 0})));
     }
 
     @ParameterizedTest
     @MethodSource("envelopes")
-    void an_envelope_survives_the_wire(Envelope envelope) throws NotSerializableException {
+    void every_envelope_round_trips(Envelope envelope) throws NotSerializableException {
         byte[] bytes = SERIALIZER.toBinary(envelope);
 
         assertThat(SERIALIZER.fromBinary(bytes, SERIALIZER.manifest(envelope))).isEqualTo(envelope);
@@ -118,7 +121,7 @@ class EnvelopeSerializerTest {
 
     @ParameterizedTest
     @MethodSource("envelopes")
-    void a_cut_frame_is_refused_and_counted(Envelope envelope) {
+    void a_truncated_frame_is_rejected_and_counted(Envelope envelope) {
         byte[] bytes = SERIALIZER.toBinary(envelope);
         long before = TALLIES.malformedFrames.sum();
 
@@ -131,7 +134,7 @@ class EnvelopeSerializerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"A", "E", "S", "T", "K", "L", "B", "C", "OB", "OO", "OC", "OR", "HP", "HD", "X", ""})
-    void hostile_bytes_are_refused_as_not_serializable_and_nothing_else(String manifest) {
+    void malformed_bytes_only_ever_throw_not_serializable(String manifest) {
         long seed = 42;
         SplittableRandom random = new SplittableRandom(seed);
         int refused = 0;
@@ -160,7 +163,7 @@ class EnvelopeSerializerTest {
     }
 
     @Test
-    void the_corpus_of_the_fuzz_test_has_an_envelope_of_every_kind_and_frames_that_are_refused() throws IOException {
+    void the_fuzz_corpus_contains_every_envelope_kind_and_malformed_frames() throws IOException {
         TreeSet<String> kinds = new TreeSet<>();
         int refused = 0;
         for (byte[] input : corpus()) {

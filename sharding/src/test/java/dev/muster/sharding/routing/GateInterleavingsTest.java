@@ -15,25 +15,25 @@ import org.junit.jupiter.api.Test;
  */
 class GateInterleavingsTest {
     @Test
-    void no_use_outlives_a_grace_period_and_no_call_is_left_behind() {
+    void no_reader_outlives_a_grace_period_and_no_callback_is_lost() {
         Interleavings.check(Guarded.class);
     }
 
     @Test
     @Tag("chaos")
-    void so_it_is_with_many_more_choices_of_operations() {
+    void the_guarantees_hold_for_many_more_scenarios() {
         Interleavings.checkMany(Guarded.class);
     }
 
     @Test
     @Tag("slow")
-    void a_gate_that_runs_the_call_at_once_is_found_out() {
+    void detects_a_faulty_gate_that_runs_the_callback_immediately() {
         assertThatExceptionOfType(LincheckAssertionError.class).isThrownBy(() -> Interleavings.check(RunsAtOnce.class));
     }
 
     /** A state that is replaced, and dead after a grace period. */
     public static class Guarded {
-        final Gate gate = new Gate();
+        final GracePeriodGate gate = new GracePeriodGate();
         private volatile int state;
         private volatile int dead = -1;
 
@@ -56,7 +56,7 @@ class GateInterleavingsTest {
         }
 
         void afterAll(Runnable call) {
-            gate.afterAll(call);
+            gate.afterGracePeriod(call);
         }
 
         /** Each call has run, the last one last. */

@@ -5,22 +5,22 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.Counter;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.Protocols;
-import dev.muster.sharding.codec.ShardingTallies;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.Upcasts;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.codec.UpcastRegistry;
+import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.AskTarget;
-import dev.muster.sharding.request.Asks;
-import dev.muster.sharding.request.Delivery;
 import dev.muster.sharding.request.DeliveryKey;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.transport.Incoming;
-import dev.muster.sharding.transport.Item;
-import dev.muster.sharding.transport.Network;
+import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.transport.OutboundStreams;
+import dev.muster.sharding.transport.StreamItem;
+import dev.muster.sharding.transport.StreamTransport;
+import dev.muster.sharding.transport.TransportHandler;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
@@ -39,30 +39,30 @@ import org.jspecify.annotations.Nullable;
 /** Two actor systems that send each other requests through streams, over Artery on TCP. */
 final class LinkedNodes implements AutoCloseable {
     static final TypeProtocol PROTOCOL =
-            new TypeProtocol(Counter.class, Set.of(Counter.Add.class, Counter.Get.class), new Upcasts());
+            new TypeProtocol(Counter.class, Set.of(Counter.Add.class, Counter.Get.class), new UpcastRegistry());
 
     final LinkedNode left = new LinkedNode();
     final LinkedNode right = new LinkedNode();
 
     /** Does something with what arrives. */
     interface Taker {
-        void request(NodeId from, int shard, long epoch, Delivery delivery);
+        void request(NodeId from, int shard, long epoch, RequestDelivery delivery);
 
-        void flushed(NodeId from, int stream, Item.Flushed flushed);
+        void flushed(NodeId from, int stream, StreamItem.FlushMarker flushMarker);
     }
 
     /** One of them. Until somebody takes what arrives, it is dropped. */
-    static final class LinkedNode implements AskTarget, Incoming {
+    static final class LinkedNode implements AskTarget, TransportHandler {
         final ActorSystem system = ActorSystem.create(
                 "muster",
                 ConfigFactory.parseString(
                                 "pekko { actor.provider = remote, loglevel = WARNING, log-dead-letters = off, "
                                         + "remote.artery.canonical { hostname = \"127.0.0.1\", port = 0 } }")
                         .withFallback(ConfigFactory.load()));
-        final ShardingTallies tallies = ShardingTallies.of(system);
-        final Network network = Network.of(system);
+        final ShardingStats tallies = ShardingStats.of(system);
+        final StreamTransport transport = StreamTransport.of(system);
         final Queue<Object> deadLetters = new ConcurrentLinkedQueue<>();
-        final Queue<Delivery> sentAgain = new ConcurrentLinkedQueue<>();
+        final Queue<RequestDelivery> sentAgain = new ConcurrentLinkedQueue<>();
         final Queue<String> returned = new ConcurrentLinkedQueue<>();
 
         /** What its member says; 0 for one of a former release. */
@@ -73,22 +73,22 @@ final class LinkedNodes implements AutoCloseable {
         private volatile @Nullable Taker taker;
 
         private LinkedNode() {
-            network.start(this);
-            Protocols.of(system).add(PROTOCOL);
+            transport.start(this);
+            ProtocolRegistry.of(system).register(PROTOCOL);
             ActorRef listener = system.actorOf(Props.create(Listener.class, () -> new Listener(deadLetters)));
             system.eventStream().subscribe(listener, DeadLetter.class);
         }
 
         NodeId id() {
-            return network.self();
+            return transport.self();
         }
 
         OutboundStreams streamsTo(LinkedNode other) {
-            return network.streamsTo(other.id());
+            return transport.streamsTo(other.id());
         }
 
         PendingAsk<Long> ask(String entityId, Duration timeout) {
-            return Asks.of(system).open(this, entityId, Counter.Add.class, timeout);
+            return AskRegistry.of(system).newAsk(this, entityId, Counter.Add.class, timeout);
         }
 
         void takes(Taker present) {
@@ -96,7 +96,7 @@ final class LinkedNodes implements AutoCloseable {
         }
 
         @Override
-        public void request(NodeId from, int shard, long epoch, Delivery delivery) {
+        public void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
             Taker present = taker;
             if (present != null) {
                 present.request(from, shard, epoch, delivery);
@@ -104,36 +104,36 @@ final class LinkedNodes implements AutoCloseable {
         }
 
         @Override
-        public void flushed(NodeId from, int stream, Item.Flushed flushed) {
+        public void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
             Taker present = taker;
             if (present != null) {
-                present.flushed(from, stream, flushed);
+                present.flushed(from, stream, flushMarker);
             }
         }
 
         @Override
-        public void answered(long ask, Answer answer) {
-            Asks.of(system).answered(ask, answer);
+        public void onReply(long ask, EncodedReply answer) {
+            AskRegistry.of(system).onRemoteReply(ask, answer);
         }
 
         @Override
-        public int largestTo(NodeId node) {
+        public int maxMessageBytesOf(NodeId node) {
             return largestMessage;
         }
 
         @Override
-        public boolean knows(NodeId node, DeliveryKey key) {
+        public boolean supportsKey(NodeId node, DeliveryKey key) {
             return !isOtherOfFirstRelease;
         }
 
         @Override
-        public boolean knowsNotYet(NodeId node) {
+        public boolean supportsNotYetStatus(NodeId node) {
             return !isOtherOfFirstRelease;
         }
 
         @Override
-        public void lost(NodeId node) {
-            Asks.of(system).lost(node);
+        public void onNodeRemoved(NodeId node) {
+            AskRegistry.of(system).onNodeRemoved(node);
         }
 
         @Override
@@ -142,17 +142,17 @@ final class LinkedNodes implements AutoCloseable {
         }
 
         @Override
-        public void sendAgain(Delivery delivery) {
+        public void resend(RequestDelivery delivery) {
             sentAgain.add(delivery);
         }
 
         @Override
-        public void returned(Delivery delivery, String text) {
+        public void onTellReturned(RequestDelivery delivery, String text) {
             returned.add(text + ": " + by(delivery));
         }
 
         @Override
-        public EntityException timedOut(PendingAsk<?> ask) {
+        public EntityException timeoutException(PendingAsk<?> ask) {
             return new EntityFailed(ask.entityId() + " timed out, sent to "
                     + (ask.sentTo() == null ? "nobody" : ask.sentTo().address()));
         }
@@ -177,17 +177,17 @@ final class LinkedNodes implements AutoCloseable {
         }
     }
 
-    static Delivery tell(String entityId, long by) {
-        return new Delivery("Counter", entityId, new Counter.Add(by), ReplyTo.NOBODY);
+    static RequestDelivery tell(String entityId, long by) {
+        return new RequestDelivery("Counter", entityId, new Counter.Add(by), ReplyTo.IGNORE);
     }
 
-    static Delivery asking(PendingAsk<Long> ask, long by) {
-        return new Delivery("Counter", ask.entityId(), new Counter.Add(by), ask);
+    static RequestDelivery asking(PendingAsk<Long> ask, long by) {
+        return new RequestDelivery("Counter", ask.entityId(), new Counter.Add(by), ask);
     }
 
     /** What a delivery that has arrived would add. */
-    static long by(Delivery delivery) {
-        return ((Counter.Add) PROTOCOL.request((Encoded) delivery.request())).by();
+    static long by(RequestDelivery delivery) {
+        return ((Counter.Add) PROTOCOL.decodeRequest((EncodedValue) delivery.request())).by();
     }
 
     static void await(BooleanSupplier condition) {

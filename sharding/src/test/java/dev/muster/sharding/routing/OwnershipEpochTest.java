@@ -19,168 +19,169 @@ class OwnershipEpochTest {
     private static final List<NodeId> MEMBERS = List.of(SELF, B, C);
 
     private final OwnershipEpoch ownership =
-            new OwnershipEpoch(SELF, EPOCH, 2, new OwnershipEpoch.Patience(PATIENCE, STOP_PATIENCE));
+            new OwnershipEpoch(SELF, EPOCH, 2, new OwnershipEpoch.Timeouts(PATIENCE, STOP_PATIENCE));
 
     @BeforeEach
     void lease() {
-        ownership.leased();
+        ownership.onLeaseGranted();
     }
 
     @Test
-    void a_question_that_comes_before_the_lease_is_answered_with_it() {
-        OwnershipEpoch early = new OwnershipEpoch(SELF, EPOCH, 2, new OwnershipEpoch.Patience(PATIENCE, STOP_PATIENCE));
+    void a_locate_request_is_deferred_until_the_lease_is_granted() {
+        OwnershipEpoch early = new OwnershipEpoch(SELF, EPOCH, 2, new OwnershipEpoch.Timeouts(PATIENCE, STOP_PATIENCE));
 
-        assertThat(early.asked(B, 3)).isEmpty();
-        assertThat(early.asked(C, 1)).isEmpty();
-        assertThat(early.asked(B, 4)).isEmpty();
-        early.gone(C, 0);
+        assertThat(early.onLocateRequest(B, 3)).isEmpty();
+        assertThat(early.onLocateRequest(C, 1)).isEmpty();
+        assertThat(early.onLocateRequest(B, 4)).isEmpty();
+        early.onMemberRemoved(C, 0);
 
-        assertThat(early.leased()).containsExactly(new OwnershipOutput.Located(B, 4, EPOCH));
-        assertThat(early.leased()).isEmpty();
+        assertThat(early.onLeaseGranted()).containsExactly(new OwnershipOutput.Located(B, 4, EPOCH));
+        assertThat(early.onLeaseGranted()).isEmpty();
     }
 
     @Test
-    void a_question_is_answered_while_it_serves() {
-        assertThat(ownership.asked(B, 3)).containsExactly(new OwnershipOutput.Located(B, 3, EPOCH));
+    void answers_locate_requests_while_serving() {
+        assertThat(ownership.onLocateRequest(B, 3)).containsExactly(new OwnershipOutput.Located(B, 3, EPOCH));
     }
 
     @Test
-    void a_hand_off_closes_those_who_were_told_and_answers_no_more_questions() {
-        ownership.asked(B, 1);
-        ownership.asked(SELF, 1);
+    void a_hand_off_drains_known_senders_and_ignores_further_locate_requests() {
+        ownership.onLocateRequest(B, 1);
+        ownership.onLocateRequest(SELF, 1);
 
-        assertThat(ownership.handOff(A, MEMBERS, 0))
+        assertThat(ownership.prepareHandOff(A, MEMBERS, 0))
                 .containsExactly(new OwnershipOutput.Drain(SELF, EPOCH, 1), new OwnershipOutput.Drain(B, EPOCH, 1));
-        assertThat(ownership.asked(C, 1)).isEmpty();
-        assertThat(ownership.handOff(A, MEMBERS, 1)).isEmpty();
+        assertThat(ownership.onLocateRequest(C, 1)).isEmpty();
+        assertThat(ownership.prepareHandOff(A, MEMBERS, 1)).isEmpty();
     }
 
     @Test
-    void it_is_quiet_when_all_streams_of_all_nodes_are_flushed_and_one_flush_will_do_for_itself() {
-        ownership.asked(B, 1);
-        ownership.asked(SELF, 1);
-        ownership.handOff(A, MEMBERS, 0);
+    void quiesces_after_a_flush_on_every_remote_stream_and_one_local_flush() {
+        ownership.onLocateRequest(B, 1);
+        ownership.onLocateRequest(SELF, 1);
+        ownership.prepareHandOff(A, MEMBERS, 0);
 
-        assertThat(ownership.flushed(B, 0, 1, 0)).isEmpty();
-        assertThat(ownership.flushed(B, 0, 1, 0)).isEmpty();
-        assertThat(ownership.flushed(SELF, 0, 1, 0)).isEmpty();
-        assertThat(ownership.flushed(B, 1, 1, 0)).containsExactly(new OwnershipOutput.Quiet());
-        assertThat(ownership.flushed(B, 1, 1, 0)).isEmpty();
+        assertThat(ownership.onFlushed(B, 0, 1, 0)).isEmpty();
+        assertThat(ownership.onFlushed(B, 0, 1, 0)).isEmpty();
+        assertThat(ownership.onFlushed(SELF, 0, 1, 0)).isEmpty();
+        assertThat(ownership.onFlushed(B, 1, 1, 0)).containsExactly(new OwnershipOutput.Quiesced());
+        assertThat(ownership.onFlushed(B, 1, 1, 0)).isEmpty();
     }
 
     @Test
-    void it_answers_no_question_once_it_is_quiet_and_releases_when_it_has_stopped() {
-        ownership.asked(B, 1);
-        ownership.handOff(A, MEMBERS, 0);
-        ownership.flushed(B, 0, 1, 0);
-        ownership.flushed(B, 1, 1, 0);
+    void ignores_locate_requests_once_quiesced_and_releases_senders_when_stopped() {
+        ownership.onLocateRequest(B, 1);
+        ownership.prepareHandOff(A, MEMBERS, 0);
+        ownership.onFlushed(B, 0, 1, 0);
+        ownership.onFlushed(B, 1, 1, 0);
 
-        assertThat(ownership.asked(C, 1)).isEmpty();
-        ownership.stops();
-        assertThat(ownership.asked(C, 2)).isEmpty();
-        assertThat(ownership.stopped()).containsExactly(new OwnershipOutput.Released(B, EPOCH));
+        assertThat(ownership.onLocateRequest(C, 1)).isEmpty();
+        ownership.markStopping();
+        assertThat(ownership.onLocateRequest(C, 2)).isEmpty();
+        assertThat(ownership.onStopped()).containsExactly(new OwnershipOutput.Released(B, EPOCH));
     }
 
     @Test
-    void a_shard_that_nobody_uses_is_quiet_at_once() {
-        assertThat(ownership.handOff(A, MEMBERS, 0)).containsExactly(new OwnershipOutput.Quiet());
+    void an_unused_shard_quiesces_immediately() {
+        assertThat(ownership.prepareHandOff(A, MEMBERS, 0)).containsExactly(new OwnershipOutput.Quiesced());
     }
 
     @Test
-    void who_is_no_member_is_not_waited_for() {
-        ownership.asked(B, 1);
-        ownership.asked(C, 1);
+    void does_not_wait_for_senders_that_are_not_members() {
+        ownership.onLocateRequest(B, 1);
+        ownership.onLocateRequest(C, 1);
 
-        assertThat(ownership.handOff(A, List.of(SELF, B), 0)).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
-        ownership.flushed(B, 0, 1, 0);
-        assertThat(ownership.gone(B, 0)).containsExactly(new OwnershipOutput.Quiet());
+        assertThat(ownership.prepareHandOff(A, List.of(SELF, B), 0))
+                .containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
+        ownership.onFlushed(B, 0, 1, 0);
+        assertThat(ownership.onMemberRemoved(B, 0)).containsExactly(new OwnershipOutput.Quiesced());
     }
 
     @Test
-    void a_hand_off_that_takes_too_long_is_given_up_and_names_who_did_not_flush() {
-        ownership.asked(B, 1);
-        ownership.asked(C, 1);
-        ownership.handOff(A, MEMBERS, 0);
-        ownership.flushed(C, 0, 1, 0);
-        ownership.flushed(C, 1, 1, 0);
+    void a_timed_out_hand_off_is_abandoned_and_reports_the_unflushed_senders() {
+        ownership.onLocateRequest(B, 1);
+        ownership.onLocateRequest(C, 1);
+        ownership.prepareHandOff(A, MEMBERS, 0);
+        ownership.onFlushed(C, 0, 1, 0);
+        ownership.onFlushed(C, 1, 1, 0);
 
         assertThat(ownership.tick(PATIENCE - 1)).isEmpty();
         assertThat(ownership.tick(PATIENCE)).containsExactly(new OwnershipOutput.Reopen(List.of(B)));
-        assertThat(ownership.asked(C, 2)).containsExactly(new OwnershipOutput.Located(C, 2, EPOCH));
+        assertThat(ownership.onLocateRequest(C, 2)).containsExactly(new OwnershipOutput.Located(C, 2, EPOCH));
     }
 
     @Test
-    void a_hand_off_whose_coordinator_is_gone_is_given_up_at_once() {
-        ownership.asked(B, 1);
-        assertThat(ownership.gone(A, 0)).as("none is under way").isEmpty();
-        ownership.handOff(A, MEMBERS, 0);
-        assertThat(ownership.awaited()).containsExactly(B);
+    void a_hand_off_is_abandoned_when_its_coordinator_is_removed() {
+        ownership.onLocateRequest(B, 1);
+        assertThat(ownership.onMemberRemoved(A, 0)).as("none is under way").isEmpty();
+        ownership.prepareHandOff(A, MEMBERS, 0);
+        assertThat(ownership.unflushedSenders()).containsExactly(B);
 
-        assertThat(ownership.gone(A, 0)).containsExactly(new OwnershipOutput.Reopen(List.of(B)));
-        assertThat(ownership.awaited()).isEmpty();
-        assertThat(ownership.asked(C, 2)).containsExactly(new OwnershipOutput.Located(C, 2, EPOCH));
+        assertThat(ownership.onMemberRemoved(A, 0)).containsExactly(new OwnershipOutput.Reopen(List.of(B)));
+        assertThat(ownership.unflushedSenders()).isEmpty();
+        assertThat(ownership.onLocateRequest(C, 2)).containsExactly(new OwnershipOutput.Located(C, 2, EPOCH));
     }
 
     @Test
-    void a_node_that_leaves_answers_no_question_and_gives_no_hand_off_up() {
-        ownership.asked(B, 1);
-        ownership.leaves();
+    void a_leaving_node_ignores_locate_requests_and_never_abandons_a_hand_off() {
+        ownership.onLocateRequest(B, 1);
+        ownership.markLeaving();
 
-        assertThat(ownership.asked(C, 1)).isEmpty();
-        assertThat(ownership.handOff(A, MEMBERS, 0)).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
+        assertThat(ownership.onLocateRequest(C, 1)).isEmpty();
+        assertThat(ownership.prepareHandOff(A, MEMBERS, 0)).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
         assertThat(ownership.tick(STOP_PATIENCE)).isEmpty();
-        assertThat(ownership.gone(A, STOP_PATIENCE)).isEmpty();
-        assertThat(ownership.gone(B, STOP_PATIENCE)).containsExactly(new OwnershipOutput.Quiet());
+        assertThat(ownership.onMemberRemoved(A, STOP_PATIENCE)).isEmpty();
+        assertThat(ownership.onMemberRemoved(B, STOP_PATIENCE)).containsExactly(new OwnershipOutput.Quiesced());
         assertThat(ownership.tick(3 * STOP_PATIENCE)).isEmpty();
     }
 
     @Test
-    void a_late_answer_to_a_hand_off_that_was_given_up_does_not_count_for_the_next() {
-        ownership.asked(B, 1);
-        ownership.handOff(A, MEMBERS, 0);
+    void a_late_flush_from_an_abandoned_hand_off_does_not_count_for_the_next() {
+        ownership.onLocateRequest(B, 1);
+        ownership.prepareHandOff(A, MEMBERS, 0);
         ownership.tick(PATIENCE);
-        ownership.handOff(A, MEMBERS, PATIENCE);
+        ownership.prepareHandOff(A, MEMBERS, PATIENCE);
 
-        assertThat(ownership.flushed(B, 0, 1, 0)).isEmpty();
-        assertThat(ownership.flushed(B, 1, 1, 0)).isEmpty();
-        assertThat(ownership.flushed(B, 0, 2, 0)).isEmpty();
-        assertThat(ownership.flushed(B, 1, 2, 0)).containsExactly(new OwnershipOutput.Quiet());
+        assertThat(ownership.onFlushed(B, 0, 1, 0)).isEmpty();
+        assertThat(ownership.onFlushed(B, 1, 1, 0)).isEmpty();
+        assertThat(ownership.onFlushed(B, 0, 2, 0)).isEmpty();
+        assertThat(ownership.onFlushed(B, 1, 2, 0)).containsExactly(new OwnershipOutput.Quiesced());
     }
 
     @Test
-    void a_quiet_shard_that_is_not_stopped_serves_again() {
-        ownership.handOff(A, MEMBERS, 50);
+    void a_quiesced_shard_resumes_serving_if_it_is_not_stopped() {
+        ownership.prepareHandOff(A, MEMBERS, 50);
 
         assertThat(ownership.tick(50 + STOP_PATIENCE - 1)).isEmpty();
         assertThat(ownership.tick(50 + STOP_PATIENCE)).containsExactly(new OwnershipOutput.Reopen(List.of()));
-        assertThat(ownership.asked(B, 1)).containsExactly(new OwnershipOutput.Located(B, 1, EPOCH));
+        assertThat(ownership.onLocateRequest(B, 1)).containsExactly(new OwnershipOutput.Located(B, 1, EPOCH));
     }
 
     @Test
-    void a_quiet_shard_says_so_again_to_who_asks_again() {
-        ownership.asked(B, 1);
-        ownership.handOff(A, MEMBERS, 0);
-        assertThat(ownership.handOff(A, MEMBERS, 10)).isEmpty();
-        ownership.gone(B, 50);
+    void a_quiesced_shard_confirms_a_repeated_prepare_request() {
+        ownership.onLocateRequest(B, 1);
+        ownership.prepareHandOff(A, MEMBERS, 0);
+        assertThat(ownership.prepareHandOff(A, MEMBERS, 10)).isEmpty();
+        ownership.onMemberRemoved(B, 50);
 
-        assertThat(ownership.handOff(A, MEMBERS, 60)).containsExactly(new OwnershipOutput.Quiet());
+        assertThat(ownership.prepareHandOff(A, MEMBERS, 60)).containsExactly(new OwnershipOutput.Quiesced());
     }
 
     @Test
-    void a_stop_without_preparation_releases_too() {
-        ownership.asked(B, 1);
-        ownership.asked(C, 1);
-        ownership.gone(C, 0);
+    void an_unprepared_stop_also_releases_the_senders() {
+        ownership.onLocateRequest(B, 1);
+        ownership.onLocateRequest(C, 1);
+        ownership.onMemberRemoved(C, 0);
 
-        assertThat(ownership.stopped()).containsExactly(new OwnershipOutput.Released(B, EPOCH));
-        assertThat(ownership.asked(B, 2)).isEmpty();
+        assertThat(ownership.onStopped()).containsExactly(new OwnershipOutput.Released(B, EPOCH));
+        assertThat(ownership.onLocateRequest(B, 2)).isEmpty();
         assertThat(ownership.tick(PATIENCE)).isEmpty();
     }
 
     @Test
-    void a_stream_that_does_not_exist_is_refused() {
+    void rejects_an_invalid_stream_number() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> ownership.flushed(B, 2, 1, 0))
+                .isThrownBy(() -> ownership.onFlushed(B, 2, 1, 0))
                 .withMessageContaining("between 0 and 1");
     }
 }

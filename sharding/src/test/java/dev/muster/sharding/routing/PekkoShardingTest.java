@@ -14,19 +14,19 @@ class PekkoShardingTest {
             .withFallback(ConfigFactory.load().getConfig("pekko.cluster.sharding"));
 
     @Test
-    void a_journal_has_more_time_than_the_memory_of_the_other_nodes() {
-        assertThat(PekkoSharding.settings(QUICK, Remember.NOTHING).getDuration(UPDATE))
+    void state_timeouts_are_raised_when_entities_are_remembered() {
+        assertThat(PekkoSharding.shardingConfig(QUICK, Remember.NOTHING).getDuration(UPDATE))
                 .isEqualTo(Duration.ofMillis(500));
-        assertThat(PekkoSharding.settings(QUICK, Remember.ENTITIES).getDuration(UPDATE))
+        assertThat(PekkoSharding.shardingConfig(QUICK, Remember.ENTITIES).getDuration(UPDATE))
                 .isEqualTo(Duration.ofSeconds(5));
     }
 
     @Test
-    void a_longer_time_that_somebody_has_set_stays() {
+    void a_longer_configured_timeout_is_kept() {
         Config patient =
                 ConfigFactory.parseString("updating-state-timeout = 1m").withFallback(QUICK);
 
-        assertThat(PekkoSharding.settings(patient, Remember.ENTITIES).getDuration(UPDATE))
+        assertThat(PekkoSharding.shardingConfig(patient, Remember.ENTITIES).getDuration(UPDATE))
                 .isEqualTo(Duration.ofMinutes(1));
     }
 }

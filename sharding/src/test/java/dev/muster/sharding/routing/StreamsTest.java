@@ -14,17 +14,17 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.request.Answer;
-import dev.muster.sharding.request.Asks;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.request.AskRegistry;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.PendingAsk;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.RequestKey;
-import dev.muster.sharding.request.Verdict;
-import dev.muster.sharding.transport.Item;
+import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.transport.OutboundStream;
 import dev.muster.sharding.transport.OutboundStreams;
+import dev.muster.sharding.transport.StreamItem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,19 +57,20 @@ class StreamsTest {
     private final LinkedNodes.LinkedNode right = nodes.right;
 
     /** Does something with each request, and keeps the rest. */
-    private record Taking(BiConsumer<Long, Delivery> requests, Queue<Object> flushes) implements LinkedNodes.Taker {
-        static Taking each(BiConsumer<Long, Delivery> requests) {
+    private record Taking(BiConsumer<Long, RequestDelivery> requests, Queue<Object> flushes)
+            implements LinkedNodes.Taker {
+        static Taking each(BiConsumer<Long, RequestDelivery> requests) {
             return new Taking(requests, new ConcurrentLinkedQueue<>());
         }
 
         @Override
-        public void request(NodeId from, int shard, long epoch, Delivery delivery) {
+        public void request(NodeId from, int shard, long epoch, RequestDelivery delivery) {
             requests.accept(by(delivery), delivery);
         }
 
         @Override
-        public void flushed(NodeId from, int stream, Item.Flushed flushed) {
-            flushes.add(List.of(from, stream, flushed));
+        public void flushed(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
+            flushes.add(List.of(from, stream, flushMarker));
         }
     }
 
@@ -114,7 +115,7 @@ class StreamsTest {
                 delivery.replyTo().reply(Counter.Add.class, by + 1);
                 delivery.replyTo().reply(Counter.Add.class, by + 2);
             } else {
-                delivery.replyTo().fail(Verdict.REJECTED, "by must not be 0");
+                delivery.replyTo().fail(ReplyStatus.REJECTED, "by must not be 0");
             }
         }));
         PendingAsk<Long> good = left.ask("c1", LONG);
@@ -129,17 +130,17 @@ class StreamsTest {
                 .withThrowableThat()
                 .withCauseInstanceOf(RequestRejected.class)
                 .withMessageContaining("by must not be 0");
-        assertThat(Asks.of(left.system).abroad()).isZero();
-        assertThat(left.tallies.lateAnswers.sum()).isZero();
+        assertThat(AskRegistry.of(left.system).remoteAskCount()).isZero();
+        assertThat(left.tallies.lateReplies.sum()).isZero();
         assertThat(left.deadLetters).isEmpty();
     }
 
     @Test
-    void what_cannot_be_done_yet_comes_back_whether_asked_or_told() {
-        right.takes(Taking.each((by, delivery) -> delivery.replyTo().notYet(delivery, "too early")));
+    void asks_and_tells_that_cannot_run_yet_are_returned_to_the_sender() {
+        right.takes(Taking.each((by, delivery) -> delivery.replyTo().requestRetry(delivery, "too early")));
         PendingAsk<Long> ask = left.ask("c1", LONG);
-        Delivery asked = asking(ask, 1);
-        ask.sends(asked);
+        RequestDelivery asked = asking(ask, 1);
+        ask.setDelivery(asked);
 
         left.streamsTo(right).offer(1, 1, asked);
         left.streamsTo(right).offer(1, 1, tell("c1", 5));
@@ -147,16 +148,16 @@ class StreamsTest {
         await(() -> !left.sentAgain.isEmpty() && !left.returned.isEmpty());
         assertThat(left.sentAgain).containsExactly(asked);
         assertThat(left.returned).containsExactly("too early: 5");
-        assertThat(Asks.of(left.system).abroad())
+        assertThat(AskRegistry.of(left.system).remoteAskCount())
                 .as("the node that refused it owes no answer")
                 .isZero();
         assertThat(ask).isNotDone();
     }
 
     @Test
-    void a_member_of_the_first_release_gets_not_yet_as_a_failure_that_it_knows() {
+    void a_member_of_the_first_release_receives_not_yet_as_not_owner() {
         right.isOtherOfFirstRelease = true;
-        right.takes(Taking.each((by, delivery) -> delivery.replyTo().notYet(delivery, "too early")));
+        right.takes(Taking.each((by, delivery) -> delivery.replyTo().requestRetry(delivery, "too early")));
         PendingAsk<Long> ask = left.ask("c1", LONG);
 
         left.streamsTo(right).offer(1, 1, asking(ask, 1));
@@ -169,36 +170,36 @@ class StreamsTest {
     }
 
     @Test
-    void a_key_travels_with_its_request_but_not_to_members_that_do_not_know_it() {
-        RequestKey key = new RequestKey("order-1", 17);
+    void a_key_is_sent_with_its_request_only_to_members_that_support_it() {
+        IdempotencyKey key = new IdempotencyKey("order-1", 17);
         right.takes(Taking.each(
                 (by, delivery) -> delivery.replyTo().reply(Counter.Add.class, key.equals(delivery.key()) ? 1L : 0L)));
         PendingAsk<Long> known = left.ask("c1", LONG);
         PendingAsk<Long> unknown = left.ask("c1", LONG);
-        Delivery plain = asking(known, 1);
+        RequestDelivery plain = asking(known, 1);
 
-        left.streamsTo(right).offer(1, 1, new Delivery(plain.entityType(), "c1", plain.request(), known, key));
+        left.streamsTo(right).offer(1, 1, new RequestDelivery(plain.entityType(), "c1", plain.request(), known, key));
         assertThat(known).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(1L);
         left.isOtherOfFirstRelease = true;
-        Delivery refused = new Delivery(plain.entityType(), "c1", plain.request(), unknown, key);
-        unknown.sends(refused);
+        RequestDelivery refused = new RequestDelivery(plain.entityType(), "c1", plain.request(), unknown, key);
+        unknown.setDelivery(refused);
         left.streamsTo(right).offer(1, 1, refused);
 
         await(() -> left.sentAgain.contains(refused));
     }
 
     @Test
-    void a_repeated_request_follows_its_shard_and_says_what_it_met_when_nobody_answers_in_the_end() {
+    void a_retried_request_follows_its_shard_and_its_timeout_reports_the_earlier_rejection() {
         PendingAsk<Long> ask = left.ask("c1", LONG);
-        ask.sends(asking(ask, 1));
+        ask.setDelivery(asking(ask, 1));
 
-        ask.fail(Verdict.NOT_YET, "too early");
+        ask.fail(ReplyStatus.NOT_YET, "too early");
         await(() -> left.sentAgain.size() == 1);
-        ask.fail(Verdict.NOT_OWNER, "moved");
+        ask.fail(ReplyStatus.NOT_OWNER, "moved");
         await(() -> left.sentAgain.size() == 2);
 
         assertThat(ask).isNotDone();
-        assertThat(ask.refusal()).isEqualTo("too early");
+        assertThat(ask.lastRejectionReason()).isEqualTo("too early");
         assertThat(ask.expire()).isTrue();
         assertThat(ask)
                 .as("it may have been carried out now")
@@ -223,7 +224,7 @@ class StreamsTest {
                 .forEach(by -> assertThat(left.streamsTo(right).offer(1, 1, tell("c1", by)))
                         .isTrue());
         await(() -> left.tallies.creditProbes.sum() > 0);
-        int waiting = left.streamsTo(right).of("c1".hashCode()).waiting();
+        int waiting = left.streamsTo(right).streamForKey("c1".hashCode()).queuedCount();
         stalled.countDown();
         await(() -> count.get() == most);
 
@@ -234,7 +235,7 @@ class StreamsTest {
     }
 
     @Test
-    void beyond_its_bound_a_stream_refuses_requests_but_still_takes_what_was_flushed() {
+    void a_full_stream_rejects_requests_but_accepts_flush_markers() {
         Taking taking = Taking.each((by, delivery) -> awaitOpen());
         right.takes(taking);
         OutboundStreams streams = left.streamsTo(right);
@@ -244,19 +245,20 @@ class StreamsTest {
             taken++;
         }
         streams.flush("Counter", 1, 1, 7);
-        assertThat(taken).isBetween(OutboundStream.MOST_WAITING, OutboundStream.MOST_WAITING + 1024);
-        assertThat(left.tallies.fullStreams.sum()).isEqualTo(1);
+        assertThat(taken).isBetween(OutboundStream.MAX_QUEUED, OutboundStream.MAX_QUEUED + 1024);
+        assertThat(left.tallies.streamOverflows.sum()).isEqualTo(1);
         stalled.countDown();
 
         await(() -> taking.flushes().size() == OutboundStreams.PER_NODE);
         assertThat(taking.flushes())
                 .containsExactlyInAnyOrderElementsOf(IntStream.range(0, OutboundStreams.PER_NODE)
-                        .<Object>mapToObj(stream -> List.of(left.id(), stream, new Item.Flushed("Counter", 1, 1, 7)))
+                        .<Object>mapToObj(
+                                stream -> List.of(left.id(), stream, new StreamItem.FlushMarker("Counter", 1, 1, 7)))
                         .toList());
     }
 
     @Test
-    void what_has_waited_for_the_way_is_taken_beyond_the_bound_and_so_are_answers() {
+    void held_requests_and_replies_are_accepted_beyond_the_request_limit() {
         AtomicInteger count = new AtomicInteger();
         right.takes(Taking.each((by, delivery) -> {
             awaitOpen();
@@ -269,28 +271,28 @@ class StreamsTest {
         }
 
         int held = 500;
-        IntStream.range(0, held).forEach(by -> streams.send(1, 1, tell("c1", by)));
-        streams.of("c1".hashCode()).answer(1, Answer.of(Verdict.REJECTED, "no"));
+        IntStream.range(0, held).forEach(by -> streams.sendHeld(1, 1, tell("c1", by)));
+        streams.streamForKey("c1".hashCode()).sendReply(1, EncodedReply.failure(ReplyStatus.REJECTED, "no"));
         stalled.countDown();
 
         int all = taken + held;
         await(() -> count.get() == all);
-        assertThat(left.tallies.unsentAnswers.sum()).isZero();
+        assertThat(left.tallies.unsentReplies.sum()).isZero();
         assertThat(left.tallies.unsentRequests.sum()).isZero();
     }
 
     @Test
-    void what_was_flushed_arrives_behind_all_that_was_sent() {
+    void a_flush_marker_arrives_after_all_earlier_messages() {
         Map<Integer, Integer> behind = new ConcurrentHashMap<>();
         AtomicInteger count = new AtomicInteger();
         right.takes(new LinkedNodes.Taker() {
             @Override
-            public void request(NodeId from, int shard, long epoch, Delivery delivery) {
+            public void request(NodeId from, int shard, long epoch, RequestDelivery delivery) {
                 count.incrementAndGet();
             }
 
             @Override
-            public void flushed(NodeId from, int stream, Item.Flushed flushed) {
+            public void flushed(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
                 behind.put(stream, count.get());
             }
         });
@@ -303,7 +305,7 @@ class StreamsTest {
     }
 
     @Test
-    void a_node_that_goes_away_answers_what_it_was_asked_and_what_waited_for_it() {
+    void removing_a_node_fails_both_sent_and_queued_asks() {
         AtomicInteger answerable = new AtomicInteger();
         right.takes(Taking.each((by, delivery) -> {
             answerable.incrementAndGet();
@@ -313,13 +315,13 @@ class StreamsTest {
         List<PendingAsk<Long>> asked = IntStream.range(0, 3_000)
                 .mapToObj(by -> {
                     PendingAsk<Long> ask = left.ask("c1", LONG);
-                    left.network.streamsTo(gone).offer(1, 1, asking(ask, by));
+                    left.transport.streamsTo(gone).offer(1, 1, asking(ask, by));
                     return ask;
                 })
                 .toList();
         await(() -> left.tallies.creditProbes.sum() > 0);
 
-        left.network.closed(gone);
+        left.transport.onNodeRemoved(gone);
 
         assertThat(asked)
                 .allSatisfy(future -> assertThat(future)
@@ -333,13 +335,13 @@ class StreamsTest {
         assertThat(failures.get(2_999)).isInstanceOf(NotOwner.class).hasMessageContaining("nothing was done");
         assertThat(left.tallies.unsentRequests.sum() + left.tallies.lostAsks.sum())
                 .isEqualTo(3_000);
-        await(() -> Asks.of(left.system).abroad() == 0);
+        await(() -> AskRegistry.of(left.system).remoteAskCount() == 0);
         stalled.countDown();
     }
 
     @Test
-    void what_is_sent_to_a_node_after_its_removal_is_answered_too() {
-        left.network.closed(right.id());
+    void an_ask_sent_to_an_already_removed_node_fails() {
+        left.transport.onNodeRemoved(right.id());
         PendingAsk<Long> ask = left.ask("c1", LONG);
 
         assertThat(left.streamsTo(right).offer(1, 1, asking(ask, 1))).isTrue();
@@ -348,12 +350,12 @@ class StreamsTest {
     }
 
     @Test
-    void a_request_that_is_too_large_is_refused_and_does_not_stop_the_stream() {
+    void an_oversized_request_is_rejected_without_stopping_the_stream() {
         right.takes(Taking.each((by, delivery) -> delivery.replyTo().reply(Counter.Add.class, by)));
         PendingAsk<Long> unknown = left.ask("c1", LONG);
         PendingAsk<Long> good = left.ask("c1", LONG);
 
-        left.streamsTo(right).offer(1, 1, new Delivery("Counter", "c1", "no request at all", unknown));
+        left.streamsTo(right).offer(1, 1, new RequestDelivery("Counter", "c1", "no request at all", unknown));
         left.streamsTo(right).offer(1, 1, asking(good, 5));
 
         assertThat(good).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(5L);
@@ -364,9 +366,9 @@ class StreamsTest {
     }
 
     @Test
-    void requests_that_wait_have_a_bound_in_bytes_too() {
+    void queued_requests_are_also_bounded_in_bytes() {
         right.takes(Taking.each((by, delivery) -> awaitOpen()));
-        Delivery large = new Delivery("Counter", "c1", bytes(8 << 20), ReplyTo.NOBODY);
+        RequestDelivery large = new RequestDelivery("Counter", "c1", bytes(8 << 20), ReplyTo.IGNORE);
         int taken = 0;
         while (taken < 100 && left.streamsTo(right).offer(1, 1, large)) {
             taken++;
@@ -375,7 +377,7 @@ class StreamsTest {
         stalled.countDown();
 
         assertThat(taken).isBetween(8, 12);
-        await(() -> left.streamsTo(right).of("c1".hashCode()).waiting() == 0);
+        await(() -> left.streamsTo(right).streamForKey("c1".hashCode()).queuedCount() == 0);
         assertThat(left.streamsTo(right).offer(1, 1, large)).isTrue();
     }
 
@@ -391,11 +393,11 @@ class StreamsTest {
     }
 
     @Test
-    void a_message_that_finds_no_room_beside_a_piece_passes_a_large_one_too() {
+    void a_message_that_does_not_fit_beside_a_chunk_still_passes_a_large_one() {
         Queue<String> arrived = sendLargeAndSmall(12 << 20);
         await(() -> left.tallies.creditProbes.sum() > 0);
         OutboundStreams streams = left.streamsTo(right);
-        streams.offer(1, 1, new Delivery("Counter", idBeside("a"), bytes(32_000), ReplyTo.NOBODY));
+        streams.offer(1, 1, new RequestDelivery("Counter", idBeside("a"), bytes(32_000), ReplyTo.IGNORE));
 
         stalled.countDown();
         await(() -> arrived.size() == 5);
@@ -404,7 +406,7 @@ class StreamsTest {
     }
 
     @Test
-    void a_node_of_a_former_release_gets_what_it_can_take_in_one_piece() {
+    void a_node_of_an_earlier_release_receives_messages_without_chunking() {
         left.largestMessage = 0;
         Queue<String> arrived = sendLargeAndSmall(200_000);
 
@@ -415,13 +417,13 @@ class StreamsTest {
     }
 
     @Test
-    void what_the_other_node_does_not_take_is_refused_by_name_and_does_not_stop_the_stream() {
+    void a_message_above_the_receivers_limit_is_rejected_by_name_without_stopping_the_stream() {
         right.takes(Taking.each((by, delivery) -> delivery.replyTo().reply(Counter.Add.class, by)));
         PendingAsk<Long> large = left.ask("c1", LONG);
         PendingAsk<Long> good = left.ask("c1", LONG);
         left.largestMessage = 0;
 
-        left.streamsTo(right).offer(1, 1, new Delivery("Counter", "c1", bytes(300_000), large));
+        left.streamsTo(right).offer(1, 1, new RequestDelivery("Counter", "c1", bytes(300_000), large));
         left.streamsTo(right).offer(1, 1, asking(good, 5));
 
         assertThat(good).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(5L);
@@ -434,11 +436,11 @@ class StreamsTest {
         assertThatExceptionOfType(UnserializableMessage.class)
                 .as("who tells something has no other way to learn it")
                 .isThrownBy(() -> left.streamsTo(right)
-                        .offer(1, 1, new Delivery("Counter", "c1", bytes(300_000), ReplyTo.NOBODY)));
+                        .offer(1, 1, new RequestDelivery("Counter", "c1", bytes(300_000), ReplyTo.IGNORE)));
     }
 
     @Test
-    void of_a_sender_that_dies_within_a_large_message_nothing_is_left() {
+    void a_partial_message_is_discarded_when_its_sender_dies() {
         sendLargeAndSmall(12 << 20);
         await(() -> left.tallies.creditProbes.sum() > 0);
         NodeId gone = left.id();
@@ -446,7 +448,7 @@ class StreamsTest {
         left.stop();
         stalled.countDown();
         await(() -> right.tallies.incompleteBytes.sum() > 0);
-        right.network.closed(gone);
+        right.transport.onNodeRemoved(gone);
 
         await(() -> right.tallies.incompleteBytes.sum() == 0);
     }
@@ -456,20 +458,20 @@ class StreamsTest {
         Queue<String> arrived = new ConcurrentLinkedQueue<>();
         right.takes(new LinkedNodes.Taker() {
             @Override
-            public void request(NodeId from, int shard, long epoch, Delivery delivery) {
+            public void request(NodeId from, int shard, long epoch, RequestDelivery delivery) {
                 awaitOpen();
-                boolean isLarge = ((Encoded) delivery.request()).cbor().size() > 100_000;
+                boolean isLarge = ((EncodedValue) delivery.request()).cbor().size() > 100_000;
                 arrived.add(delivery.entityId().substring(0, 1) + (isLarge ? " large" : " small"));
             }
 
             @Override
-            public void flushed(NodeId from, int stream, Item.Flushed flushed) {}
+            public void flushed(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {}
         });
         OutboundStreams streams = left.streamsTo(right);
-        streams.offer(1, 1, new Delivery("Counter", "a", bytes(10), ReplyTo.NOBODY));
-        streams.offer(1, 1, new Delivery("Counter", "a", bytes(large), ReplyTo.NOBODY));
-        streams.offer(1, 1, new Delivery("Counter", idBeside("a"), bytes(10), ReplyTo.NOBODY));
-        streams.offer(1, 1, new Delivery("Counter", "a", bytes(10), ReplyTo.NOBODY));
+        streams.offer(1, 1, new RequestDelivery("Counter", "a", bytes(10), ReplyTo.IGNORE));
+        streams.offer(1, 1, new RequestDelivery("Counter", "a", bytes(large), ReplyTo.IGNORE));
+        streams.offer(1, 1, new RequestDelivery("Counter", idBeside("a"), bytes(10), ReplyTo.IGNORE));
+        streams.offer(1, 1, new RequestDelivery("Counter", "a", bytes(10), ReplyTo.IGNORE));
         return arrived;
     }
 
@@ -478,13 +480,13 @@ class StreamsTest {
         OutboundStreams streams = left.streamsTo(right);
         return IntStream.range(0, 100)
                 .mapToObj(number -> "b" + number)
-                .filter(id -> streams.of(id.hashCode()) == streams.of(entityId.hashCode()))
+                .filter(id -> streams.streamForKey(id.hashCode()) == streams.streamForKey(entityId.hashCode()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static Encoded bytes(int size) {
-        return new Encoded("Add", new Cbor(new byte[size]));
+    private static EncodedValue bytes(int size) {
+        return new EncodedValue("Add", new Cbor(new byte[size]));
     }
 
     private void awaitOpen() {

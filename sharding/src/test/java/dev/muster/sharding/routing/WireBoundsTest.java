@@ -7,9 +7,9 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
-import dev.muster.sharding.codec.ShardingTallies;
+import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.Upcasts;
+import dev.muster.sharding.codec.UpcastRegistry;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.storage.StoredEvent;
 import dev.muster.sharding.storage.StoredState;
@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** What is encoded can be decoded, up to and just beyond each bound, as request, reply, event and state. */
 class WireBoundsTest {
-    private static final TypeProtocol PROTOCOL = new TypeProtocol(Vault.class, Set.of(Put.class), new Upcasts());
-    private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingTallies());
+    private static final TypeProtocol PROTOCOL = new TypeProtocol(Vault.class, Set.of(Put.class), new UpcastRegistry());
+    private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingStats());
 
     /** Holds anything. */
     public record Content(
@@ -67,9 +67,9 @@ class WireBoundsTest {
     static Stream<Arguments> fitting() {
         return ways().flatMap(way -> Stream.of(
                         nested(90),
-                        keyed("k".repeat(WireCodec.LONGEST_KEY)),
-                        keyed("\u00e4".repeat(WireCodec.LONGEST_KEY / 2)),
-                        text(WireCodec.LARGEST_VALUE - 20_000),
+                        keyed("k".repeat(WireCodec.MAX_KEY_CHARS)),
+                        keyed("\u00e4".repeat(WireCodec.MAX_KEY_CHARS / 2)),
+                        text(WireCodec.MAX_VALUE_BYTES - 20_000),
                         texts(15),
                         number(BigInteger.TEN.pow(900), null),
                         number(null, new BigDecimal(BigInteger.ONE, 900)),
@@ -81,10 +81,10 @@ class WireBoundsTest {
         return ways().flatMap(way -> Stream.of(
                         nested(101),
                         nested(150),
-                        keyed("k".repeat(WireCodec.LONGEST_KEY + 1)),
+                        keyed("k".repeat(WireCodec.MAX_KEY_CHARS + 1)),
                         keyed("k".repeat(60_000)),
-                        keyed("\u00e4".repeat(WireCodec.LONGEST_KEY + 1)),
-                        text(WireCodec.LARGEST_VALUE),
+                        keyed("\u00e4".repeat(WireCodec.MAX_KEY_CHARS + 1)),
+                        text(WireCodec.MAX_VALUE_BYTES),
                         text(17 << 20),
                         texts(16))
                 .map(content -> Arguments.of(way, content)));
@@ -96,13 +96,13 @@ class WireBoundsTest {
 
     @ParameterizedTest
     @MethodSource("fitting")
-    void what_is_within_the_bounds_comes_back(Way way, Content content) {
+    void values_within_the_bounds_round_trip(Way way, Content content) {
         assertThat(way.there().apply(content).equals(content)).isTrue();
     }
 
     @ParameterizedTest
     @MethodSource("beyond")
-    void what_is_beyond_a_bound_is_refused_by_the_writer(Way way, Content content) {
+    void the_writer_rejects_values_beyond_a_bound(Way way, Content content) {
         assertThatExceptionOfType(UnserializableMessage.class)
                 .isThrownBy(() -> way.there().apply(content))
                 .withMessageContaining("cannot be encoded");
@@ -111,13 +111,13 @@ class WireBoundsTest {
     @ParameterizedTest
     @Tag("slow")
     @MethodSource("allWays")
-    void what_encodes_decodes_step_by_step_around_each_bound(Way way) {
+    void every_encodable_value_near_a_bound_can_be_decoded(Way way) {
         Stream<Content> depths =
                 Stream.iterate(95, depth -> depth + 1).limit(10).map(WireBoundsTest::nested);
-        Stream<Content> keys = Stream.iterate(WireCodec.LONGEST_KEY - 2, length -> length + 1)
+        Stream<Content> keys = Stream.iterate(WireCodec.MAX_KEY_CHARS - 2, length -> length + 1)
                 .limit(5)
                 .map(length -> keyed("k".repeat(length)));
-        Stream<Content> sizes = Stream.iterate(WireCodec.LARGEST_VALUE - 12_800, length -> length + 80)
+        Stream<Content> sizes = Stream.iterate(WireCodec.MAX_VALUE_BYTES - 12_800, length -> length + 80)
                 .limit(4)
                 .map(WireBoundsTest::text);
         Stream<Content> numbers = Stream.iterate(100, digits -> digits * 2)
@@ -148,14 +148,16 @@ class WireBoundsTest {
 
     private static Stream<Way> ways() {
         return Stream.of(
-                new Way("request", content -> ((Put) PROTOCOL.request(PROTOCOL.request(new Put(content)))).content()),
+                new Way(
+                        "request",
+                        content -> ((Put) PROTOCOL.decodeRequest(PROTOCOL.encodeRequest(new Put(content)))).content()),
                 new Way("reply", WireBoundsTest::replied),
                 new Way("event", WireBoundsTest::storedAsEvent),
                 new Way("state", WireBoundsTest::storedAsState));
     }
 
     private static Content replied(Content content) {
-        Object reply = PROTOCOL.reply(Put.class, PROTOCOL.reply(Put.class, content));
+        Object reply = PROTOCOL.decodeReply(Put.class, PROTOCOL.encodeReply(Put.class, content));
         if (!(reply instanceof Content known)) {
             throw new AssertionError("replied " + reply);
         }
@@ -163,13 +165,13 @@ class WireBoundsTest {
     }
 
     private static Content storedAsEvent(Content content) {
-        StoredEvent stored = new StoredEvent("Vault", PROTOCOL.event(new Stored(content)));
-        return ((Stored) PROTOCOL.event(((StoredEvent) throughTheStore(stored)).event())).content();
+        StoredEvent stored = new StoredEvent("Vault", PROTOCOL.encodeEvent(new Stored(content)));
+        return ((Stored) PROTOCOL.decodeEvent(((StoredEvent) throughTheStore(stored)).event())).content();
     }
 
     private static Content storedAsState(Content content) {
-        StoredState stored = new StoredState(PROTOCOL.state(content));
-        return (Content) PROTOCOL.state(((StoredState) throughTheStore(stored)).state());
+        StoredState stored = new StoredState(PROTOCOL.encodeState(content));
+        return (Content) PROTOCOL.decodeState(((StoredState) throughTheStore(stored)).state());
     }
 
     private static Object throughTheStore(Envelope envelope) {

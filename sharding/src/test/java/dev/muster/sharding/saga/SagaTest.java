@@ -17,23 +17,23 @@ import org.junit.jupiter.api.Test;
  * though nobody hears of it, deadlines, people who want it undone, answers that come late, results that cannot be kept, and functions that refuse on a later attempt. After each input it starts again from what is stored.
  */
 class SagaTest {
-    private static final int MOST_FAILURES = 3;
+    private static final int MAX_FAILURES = 3;
     /** The second one calls a service outside; the last one cannot be undone. */
-    private static final List<StepRule> RULES =
-            List.of(new StepRule("a", true, 1, 1), new StepRule("b", true, 2, 1), new StepRule("c", false, 1, 1));
+    private static final List<StepPolicy> RULES =
+            List.of(new StepPolicy("a", true, 1, 1), new StepPolicy("b", true, 2, 1), new StepPolicy("c", false, 1, 1));
 
     /**
      * A workflow and the world around it.
      *
      * @param effects the steps that have had their effect, and have not been undone
      */
-    private record Moment(Progress progress, Set<String> effects) {
+    private record Moment(SagaProgress progress, Set<String> effects) {
         Moment after(Consumer<Saga> input) {
             Saga saga = new Saga(RULES, progress);
             input.accept(saga);
-            if (saga.isToBegin()) {
+            if (saga.shouldRunStepFunction()) {
                 boolean isCall = saga.progress().step().equals("b");
-                saga.waitsFor(isCall ? Awaited.CALL : Awaited.ANSWER, 0);
+                saga.onStepActionStarted(isCall ? AwaitedInput.CALL : AwaitedInput.ANSWER, 0);
             }
             return new Moment(saga.progress(), effects);
         }
@@ -51,60 +51,60 @@ class SagaTest {
         }
 
         boolean isOver() {
-            return progress.phase() == Phase.DONE || progress.phase() == Phase.UNDONE;
+            return progress.phase() == SagaPhase.DONE || progress.phase() == SagaPhase.UNDONE;
         }
     }
 
     private static List<Moment> next(Moment now) {
-        Progress at = now.progress();
+        SagaProgress at = now.progress();
         int turn = at.turn();
         List<Moment> next = new ArrayList<>();
-        next.add(now.after(saga -> saga.worked(turn - 1, 0)));
-        next.add(now.after(saga -> saga.refused(turn - 1, "late", 0)));
-        next.add(now.after(saga -> saga.due(turn - 1, 0)));
+        next.add(now.after(saga -> saga.onStepSucceeded(turn - 1, 0)));
+        next.add(now.after(saga -> saga.onStepRejected(turn - 1, "late", 0)));
+        next.add(now.after(saga -> saga.onWakeup(turn - 1, 0)));
         if (now.isOver()) {
-            next.add(now.after(saga -> saga.worked(turn, 0)));
-            next.add(now.after(saga -> saga.late(turn, "deadline", 0)));
+            next.add(now.after(saga -> saga.onStepSucceeded(turn, 0)));
+            next.add(now.after(saga -> saga.onStepDeadline(turn, "deadline", 0)));
             return next;
         }
-        next.add(now.after(saga -> saga.late(turn, "deadline", 0)));
-        if (at.phase() == Phase.RUNNING) {
-            next.add(now.after(saga -> saga.giveUp("a person", 0)));
+        next.add(now.after(saga -> saga.onStepDeadline(turn, "deadline", 0)));
+        if (at.phase() == SagaPhase.RUNNING) {
+            next.add(now.after(saga -> saga.abort("a person", 0)));
         }
-        if (at.awaited() == Awaited.RETRY) {
-            next.add(now.after(saga -> saga.due(turn, 0)));
+        if (at.awaited() == AwaitedInput.RETRY) {
+            next.add(now.after(saga -> saga.onWakeup(turn, 0)));
             next.add(now.after(saga -> {
-                saga.due(turn, 0);
-                saga.declined("the function has changed its mind", 0);
+                saga.onWakeup(turn, 0);
+                saga.onRejectedByStepFunction("the function has changed its mind", 0);
             }));
             return next;
         }
-        boolean isUndoing = at.phase() == Phase.UNDOING;
+        boolean isUndoing = at.phase() == SagaPhase.UNDOING;
         Moment changed = isUndoing ? now.without(at.step()) : now.with(at.step());
-        next.add(changed.after(saga -> saga.worked(turn, 0)));
+        next.add(changed.after(saga -> saga.onStepSucceeded(turn, 0)));
         if (!isUndoing) {
-            next.add(changed.after(saga -> saga.unkept("keep has thrown", true)));
-            next.add(changed.after(saga -> saga.unkept("the plan is too large", false)));
+            next.add(changed.after(saga -> saga.onResultNotStored("keep has thrown", true)));
+            next.add(changed.after(saga -> saga.onResultNotStored("the plan is too large", false)));
         }
         boolean hasWorked = now.equals(changed);
         if (!hasWorked) {
-            next.add(now.after(saga -> saga.refused(turn, "no", 0)));
+            next.add(now.after(saga -> saga.onStepRejected(turn, "no", 0)));
         }
-        if (at.awaited() == Awaited.CALL) {
-            next.add(now.after(saga -> saga.due(turn, 0)));
-            next.add(now.after(saga -> saga.failed(turn, at.failures(), "lost on the way there")));
-            next.add(changed.after(saga -> saga.failed(turn, at.failures(), "lost on the way back")));
+        if (at.awaited() == AwaitedInput.CALL) {
+            next.add(now.after(saga -> saga.onWakeup(turn, 0)));
+            next.add(now.after(saga -> saga.onCallFailed(turn, at.failures(), "lost on the way there")));
+            next.add(changed.after(saga -> saga.onCallFailed(turn, at.failures(), "lost on the way back")));
         }
         return next;
     }
 
     private static void check(Moment before, Moment now) {
-        Progress at = now.progress();
-        if (at.phase() == Phase.DONE) {
+        SagaProgress at = now.progress();
+        if (at.phase() == SagaPhase.DONE) {
             assertThat(now.effects()).as("%s", now).containsExactly("a", "b", "c");
-        } else if (at.phase() == Phase.UNDONE) {
+        } else if (at.phase() == SagaPhase.UNDONE) {
             assertThat(now.effects()).as("%s", now).isEmpty();
-        } else if (at.phase() == Phase.UNDOING) {
+        } else if (at.phase() == SagaPhase.UNDOING) {
             assertThat(now.effects())
                     .as("undoes the last one first, and nothing before that is clear: %s", now)
                     .allMatch(effect -> effect.compareTo(at.step()) <= 0);
@@ -117,72 +117,72 @@ class SagaTest {
     }
 
     @Test
-    void whatever_happens_all_steps_are_done_in_the_end_or_none() {
-        Moment start = new Moment(Progress.NONE, new TreeSet<>()).after(saga -> saga.start(0));
+    void every_sequence_of_inputs_ends_with_all_steps_completed_or_none() {
+        Moment start = new Moment(SagaProgress.NOT_STARTED, new TreeSet<>()).after(saga -> saga.start(0));
         Set<Moment> seen = new HashSet<>(Set.of(start));
-        Set<Phase> ends = new TreeSet<>();
+        Set<SagaPhase> ends = new TreeSet<>();
         Deque<Moment> open = new ArrayDeque<>(seen);
         while (!open.isEmpty()) {
             Moment now = open.remove();
             for (Moment next : next(now)) {
                 check(now, next);
-                if (next.progress().failures() <= MOST_FAILURES && seen.add(next)) {
+                if (next.progress().failures() <= MAX_FAILURES && seen.add(next)) {
                     open.add(next);
                 }
             }
             ends.add(now.progress().phase());
         }
 
-        assertThat(ends).containsExactly(Phase.RUNNING, Phase.UNDOING, Phase.DONE, Phase.UNDONE);
+        assertThat(ends).containsExactly(SagaPhase.RUNNING, SagaPhase.UNDOING, SagaPhase.DONE, SagaPhase.UNDONE);
         assertThat(seen).hasSizeGreaterThan(100);
     }
 
-    private static Progress at(String step, String... done) {
-        return new Progress(
-                Phase.RUNNING, step, Awaited.ANSWER, 5, 0, 0, "", false, false, "", List.of(done), List.of());
+    private static SagaProgress at(String step, String... done) {
+        return new SagaProgress(
+                SagaPhase.RUNNING, step, AwaitedInput.ANSWER, 5, 0, 0, "", false, false, "", List.of(done), List.of());
     }
 
-    private static Saga saga(List<String> names, Progress stored) {
+    private static Saga saga(List<String> names, SagaProgress stored) {
         return new Saga(
-                names.stream().map(name -> new StepRule(name, true, 1, 1000)).toList(), stored);
+                names.stream().map(name -> new StepPolicy(name, true, 1, 1000)).toList(), stored);
     }
 
     @Test
-    void steps_that_a_release_adds_run_if_they_stand_behind_the_last_one_done() {
+    void added_steps_run_only_if_they_follow_the_last_completed_step() {
         Saga saga = saga(List.of("new 1", "a", "new 2", "b"), at("a"));
 
-        saga.worked(5, 0);
+        saga.onStepSucceeded(5, 0);
 
         assertThat(saga.progress().step()).isEqualTo("new 2");
     }
 
     @Test
-    void no_step_runs_twice_when_a_release_has_them_in_another_order() {
+    void no_step_runs_twice_when_a_release_reorders_the_steps() {
         Saga saga = saga(List.of("b", "a", "c"), at("b", "a"));
 
-        saga.worked(5, 0);
+        saga.onStepSucceeded(5, 0);
 
         assertThat(saga.progress().step()).isEqualTo("c");
     }
 
     @Test
-    void a_step_that_is_gone_can_be_skipped() {
+    void a_removed_step_can_be_skipped() {
         Saga saga = saga(List.of("a", "c"), at("b", "a"));
 
-        saga.worked(5, 0);
+        saga.onStepSucceeded(5, 0);
 
         assertThat(saga.progress().step()).isEqualTo("c");
     }
 
     @Test
-    void pauses_double_up_to_an_hour() {
+    void the_backoff_doubles_up_to_an_hour() {
         Saga saga = saga(List.of("a"), at("a"));
-        saga.blocked("a bug");
-        assertThat(saga.pauseMillis()).isEqualTo(1000);
+        saga.onUserCodeFailed("a bug");
+        assertThat(saga.backoffMillis()).isEqualTo(1000);
         for (int failure = 0; failure < 100; failure++) {
-            saga.blocked("a bug");
+            saga.onUserCodeFailed("a bug");
         }
 
-        assertThat(saga.pauseMillis()).isEqualTo(3_600_000);
+        assertThat(saga.backoffMillis()).isEqualTo(3_600_000);
     }
 }

@@ -11,16 +11,16 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.codec.Protocols;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.delivery.AgendaActor;
-import dev.muster.sharding.delivery.AgendaEntries;
-import dev.muster.sharding.delivery.DeferredReaction;
-import dev.muster.sharding.delivery.LedgerEntry.Outgoing;
-import dev.muster.sharding.delivery.LedgerPart;
-import dev.muster.sharding.release.Contract;
-import dev.muster.sharding.request.Answer;
+import dev.muster.sharding.delivery.DeferredOutboxReply;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.delivery.WakeupEntries;
+import dev.muster.sharding.delivery.WakeupScheduleActor;
+import dev.muster.sharding.release.ReleaseContract;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.storage.StoredState;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +49,7 @@ class StoreChecksTest {
     private static final TypeProtocol COUNTER = TestProtocols.of(EntityType.of(Counter.class, Counter::new));
     private static final TypeProtocol ORDER = TestProtocols.of(EntityType.of(Order.class, Order::new));
     private static final TypeProtocol BANK = TestProtocols.of(EntityType.of(Bank.class, Bank::new));
-    private static final Contract CONTRACT = Contract.NONE.settledBy(List.of(COUNTER, ORDER, BANK));
+    private static final ReleaseContract CONTRACT = ReleaseContract.EMPTY.settleTo(List.of(COUNTER, ORDER, BANK));
 
     private final MemoryStore store = new MemoryStore();
 
@@ -98,7 +98,7 @@ class StoreChecksTest {
         TypeProtocol next = TestProtocols.of(EntityType.of(BankWithoutCharge.class, BankWithoutCharge::new));
 
         assertThatThrownBy(() -> check("", ORDER, next))
-                .isInstanceOf(StartRefused.class)
+                .isInstanceOf(StartupRejectedException.class)
                 .hasMessageContainingAll(
                         "Order [o] has not yet handled the answer to its message Charge to Bank [b]",
                         "upcastRequest(...)");
@@ -110,7 +110,7 @@ class StoreChecksTest {
         TypeProtocol next = TestProtocols.of(EntityType.of(BankWithNumbers.class, BankWithNumbers::new));
 
         assertThatThrownBy(() -> check("", ORDER, next))
-                .isInstanceOf(StartRefused.class)
+                .isInstanceOf(StartupRejectedException.class)
                 .hasMessageContaining("whose stored reply this release cannot read");
     }
 
@@ -119,7 +119,7 @@ class StoreChecksTest {
         storeDeferredReply();
 
         assertThatThrownBy(() -> check("", ORDER))
-                .isInstanceOf(StartRefused.class)
+                .isInstanceOf(StartupRejectedException.class)
                 .hasMessageContainingAll(
                         "does not have the entity type Bank, but Order [o] has not yet handled",
                         "Other nodes that host the type keep serving it");
@@ -138,7 +138,7 @@ class StoreChecksTest {
         store.failingReads.set(Integer.MAX_VALUE);
         StoreScanner scanner = new StoreScanner(() -> store, Duration.ofMillis(1));
 
-        assertThatThrownBy(() -> scanner.schedule("Order", 0)).hasMessage("read timed out");
+        assertThatThrownBy(() -> scanner.readWakeupSchedule("Order", 0)).hasMessage("read timed out");
     }
 
     @Test
@@ -147,7 +147,7 @@ class StoreChecksTest {
 
         assertThatCode(() -> check(EVENT_LOG + " = SomeLog", COUNTER)).doesNotThrowAnyException();
         assertThatThrownBy(() -> check(EVENT_LOG + " = null", COUNTER))
-                .isInstanceOf(StartRefused.class)
+                .isInstanceOf(StartupRejectedException.class)
                 .hasMessageContainingAll(EVENT_LOG + " = its default, but this node has null", "Consumers miss");
         assertThatCode(() -> check("muster.changed-settings = [\"" + EVENT_LOG + "\"]", COUNTER))
                 .doesNotThrowAnyException();
@@ -158,34 +158,35 @@ class StoreChecksTest {
         storeSettings("Counter " + EVENT_LOG + "=null");
 
         assertThatThrownBy(() -> check(EVENT_LOG + " = SomeLog", COUNTER))
-                .isInstanceOf(StartRefused.class)
+                .isInstanceOf(StartupRejectedException.class)
                 .hasMessageContaining(EVENT_LOG + " = null, but this node has its default");
     }
 
     private void storeSettings(String line) {
         String text = "Counter muster.shards=1\nOrder muster.shards=1\nBank muster.shards=1\n" + line;
-        Encoded record = new Encoded("settings", new Cbor(text.getBytes(StandardCharsets.UTF_8)));
+        EncodedValue record = new EncodedValue("settings", new Cbor(text.getBytes(StandardCharsets.UTF_8)));
         store.states.put("muster settings|", new StoredState(record));
     }
 
     private void storeDeferredReply() {
         storeSettings("");
-        Outgoing message = new Outgoing(1, new EntityName("Bank", "b"), BANK.request(new Bank.Charge(5)), "");
-        DeferredReaction deferred =
-                new DeferredReaction(message, Answer.success(BANK.reply(Bank.Charge.class, "receipt")));
-        LedgerPart ledger = new LedgerPart(0, List.of(), List.of(deferred.toReminder(1)));
-        store.states.put("Order|o", new StoredState(ORDER.state(0L), ledger));
+        OutgoingMessage message =
+                new OutgoingMessage(1, new EntityName("Bank", "b"), BANK.encodeRequest(new Bank.Charge(5)), "");
+        DeferredOutboxReply deferred =
+                new DeferredOutboxReply(message, EncodedReply.success(BANK.encodeReply(Bank.Charge.class, "receipt")));
+        DeliveryRecord ledger = new DeliveryRecord(0, List.of(), List.of(deferred.toReminder(1)));
+        store.states.put("Order|o", new StoredState(ORDER.encodeState(0L), ledger));
         store.snapshots.put(
-                AgendaActor.persistenceId("Order", 0),
-                new AgendaEntries("Order", List.of(new AgendaEntries.Entry("o", 1))));
+                WakeupScheduleActor.persistenceId("Order", 0),
+                new WakeupEntries("Order", List.of(new WakeupEntries.Entry("o", 1))));
     }
 
     private void check(String settings, TypeProtocol... release) {
         ActorSystem system = ActorSystem.create(
                 "checks", ConfigFactory.parseString(SETTINGS + settings).withFallback(ConfigFactory.load()));
         try {
-            List.of(release).forEach(Protocols.of(system)::add);
-            new StoreChecks(system, List.of(), "hash", () -> store, cluster -> cluster).beforeJoin(CONTRACT);
+            List.of(release).forEach(ProtocolRegistry.of(system)::register);
+            new StoreChecks(system, List.of(), "hash", () -> store, cluster -> cluster).checkBeforeJoin(CONTRACT);
         } finally {
             system.terminate();
         }
@@ -199,17 +200,17 @@ class StoreChecksTest {
         final AtomicInteger failingReads = new AtomicInteger();
 
         @Override
-        public Optional<Object> state(String persistenceId) {
+        public Optional<Object> readState(String persistenceId) {
             return Optional.ofNullable(states.get(persistenceId));
         }
 
         @Override
-        public StateIds stateIds(String entityType, Optional<String> after) {
+        public StateIdPage readStateIds(String entityType, Optional<String> after) {
             throw new AssertionError("there are no workflows");
         }
 
         @Override
-        public Optional<SelectedSnapshot> snapshot(String persistenceId) {
+        public Optional<SelectedSnapshot> readLatestSnapshot(String persistenceId) {
             if (failingReads.getAndDecrement() > 0) {
                 throw new IllegalStateException("read timed out");
             }
@@ -218,7 +219,7 @@ class StoreChecksTest {
         }
 
         @Override
-        public long highest(String persistenceId) {
+        public long readHighestSequenceNr(String persistenceId) {
             return 0;
         }
 

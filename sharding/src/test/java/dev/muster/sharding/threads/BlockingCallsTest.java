@@ -26,7 +26,7 @@ class BlockingCallsTest {
     }
 
     @Test
-    void refuses_a_call_beyond_the_limit() {
+    void rejects_a_call_beyond_the_limit() {
         for (int i = 0; i < BlockingCalls.MAX_CALLS; i++) {
             calls.start(database::block);
         }
@@ -46,7 +46,7 @@ class BlockingCallsTest {
 
         abortThird.run();
 
-        assertThat(calls.inProgress()).isEqualTo(2);
+        assertThat(calls.inProgressCount()).isEqualTo(2);
         assertThat(database.arrived()).isEqualTo(2);
     }
 

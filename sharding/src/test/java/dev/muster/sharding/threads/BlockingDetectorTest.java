@@ -60,7 +60,8 @@ class BlockingDetectorTest {
     @Test
     void an_idle_thread_is_not_blocked() {
         database.close();
-        await().until(() -> pool.threads().stream().noneMatch(thread -> ThreadProgress.isRunning(thread.task())));
+        await().until(() ->
+                pool.threads().stream().noneMatch(thread -> ThreadProgress.isRunning(thread.taskCounter())));
 
         sample(20);
 

@@ -33,10 +33,10 @@ class EntityPoolTest {
         IntStream.range(0, 5).forEach(i -> pool.execute(database::block));
         database.awaitArrivals(2);
 
-        pool.adapt(List.copyOf(pool.threads()));
+        pool.adjustTier(List.copyOf(pool.threads()));
 
         database.awaitArrivals(5);
-        assertThat(pool.size()).isEqualTo(8);
+        assertThat(pool.currentTierSize()).isEqualTo(8);
     }
 
     @Test
@@ -44,14 +44,14 @@ class EntityPoolTest {
         IntStream.range(0, 100).forEach(i -> pool.execute(database::block));
         for (int started : new int[] {2, 2 + 8, 2 + 8 + 20}) {
             database.awaitArrivals(started);
-            pool.adapt(List.copyOf(pool.threads()));
+            pool.adjustTier(List.copyOf(pool.threads()));
         }
-        assertThat(pool.size()).isEqualTo(20);
+        assertThat(pool.currentTierSize()).isEqualTo(20);
 
         database.close();
-        IntStream.range(0, 1000).forEach(i -> pool.adapt(List.of()));
+        IntStream.range(0, 1000).forEach(i -> pool.adjustTier(List.of()));
 
-        assertThat(pool.size()).isEqualTo(2);
+        assertThat(pool.currentTierSize()).isEqualTo(2);
         database.awaitArrivals(100);
     }
 
@@ -65,7 +65,7 @@ class EntityPoolTest {
         CompletableFuture<Void> submitted = CompletableFuture.runAsync(
                 () -> IntStream.range(0, runs.length()).forEach(i -> pool.execute(() -> runs.incrementAndGet(i))));
         for (int sample = 0; !submitted.isDone(); sample++) {
-            pool.adapt(sample % 450 < 2 ? blocked : List.of());
+            pool.adjustTier(sample % 450 < 2 ? blocked : List.of());
         }
 
         await().atMost(PATIENCE).until(() -> IntStream.range(0, runs.length()).allMatch(i -> runs.get(i) == 1));

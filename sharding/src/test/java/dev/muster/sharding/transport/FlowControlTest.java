@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Both sides of a stream's flow control, with a network between them that loses, repeats and overtakes. */
 class FlowControlTest {
-    private static final Position LIMIT = new Position(8, 64, 4_000);
-    private static final Position STEP = new Position(2, 16, 1_000);
+    private static final StreamPosition LIMIT = new StreamPosition(8, 64, 4_000);
+    private static final StreamPosition STEP = new StreamPosition(2, 16, 1_000);
     private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int SEEDS = 300;
@@ -29,19 +29,19 @@ class FlowControlTest {
         DIFFERENCE
     }
 
-    private record Batch(Position before, int messages, int bytes) {}
+    private record Batch(StreamPosition before, int messages, int bytes) {}
 
     /** More was under way than the receiver has promised to take. */
     private static final class TooMuch extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        TooMuch(Position underWay) {
+        TooMuch(StreamPosition underWay) {
             super(underWay + " under way");
         }
     }
 
     @Test
-    void no_more_than_the_limit_is_under_way_and_a_stream_goes_on_when_the_network_is_well_again() {
+    void in_flight_data_stays_within_the_window_and_the_stream_resumes_after_network_faults() {
         int blocked = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
             LossyStream stream = new LossyStream(seed, Says.POSITION);
@@ -54,7 +54,7 @@ class FlowControlTest {
     }
 
     @Test
-    void credit_that_is_returned_twice_would_be_found() {
+    void the_check_detects_credit_that_is_counted_twice() {
         assertThatExceptionOfType(TooMuch.class).isThrownBy(() -> {
             for (long seed = 0; seed < SEEDS; seed++) {
                 new LossyStream(seed, Says.DIFFERENCE).disturb();
@@ -65,17 +65,19 @@ class FlowControlTest {
     /** No time passes here, so credit that waits for its delay never comes. */
     @ParameterizedTest(name = "1024 batches of {0} messages and {1} bytes get {2} returns")
     @CsvSource({"1, 50, 16", "8, 400, 32", "64, 3200, 256", "1, 32768, 512"})
-    void a_receiver_that_keeps_up_returns_credit_seldom_and_lets_no_sender_wait(int messages, int bytes, int returns) {
+    void a_fast_receiver_sends_few_credits_and_never_blocks_the_sender(int messages, int bytes, int returns) {
         SendWindow sender = new SendWindow(OutboundStream.WINDOW, PATIENCE_NANOS);
-        ReceiveWindow receiver = new ReceiveWindow(InboundStreamActor.RETURN_STEP, DELAY_NANOS);
-        List<Position> returned = new ArrayList<>();
+        ReceiveWindow receiver = new ReceiveWindow(InboundStreamActor.CREDIT_THRESHOLD, DELAY_NANOS);
+        List<StreamPosition> returned = new ArrayList<>();
 
         for (int batch = 0; batch < 1024; batch++) {
-            assertThat(sender.admits(messages, bytes)).as("batch %d", batch).isTrue();
-            receiver.arrived(sender.send(messages, bytes), messages, bytes, 0);
-            receiver.due(0).ifPresent(taken -> {
+            assertThat(sender.hasCreditFor(messages, bytes))
+                    .as("batch %d", batch)
+                    .isTrue();
+            receiver.onBatch(sender.recordSent(messages, bytes), messages, bytes, 0);
+            receiver.pollCredit(0).ifPresent(taken -> {
                 returned.add(taken);
-                sender.returned(taken);
+                sender.onCredit(taken);
             });
         }
 
@@ -88,10 +90,10 @@ class FlowControlTest {
         private final SendWindow window = new SendWindow(LIMIT, PATIENCE_NANOS);
         private final ReceiveWindow returns = new ReceiveWindow(STEP, DELAY_NANOS);
         private final List<Batch> there = new ArrayList<>();
-        private final List<Position> back = new ArrayList<>();
-        private Position reached = Position.START;
-        private Position returned = Position.START;
-        private Position credited = Position.START;
+        private final List<StreamPosition> back = new ArrayList<>();
+        private StreamPosition reached = StreamPosition.START;
+        private StreamPosition returned = StreamPosition.START;
+        private StreamPosition credited = StreamPosition.START;
         private long nowNanos;
         private int blocked;
 
@@ -137,46 +139,47 @@ class FlowControlTest {
             if (!there.isEmpty()) {
                 take(there.remove(nextThere));
             }
-            returns.due(nowNanos).ifPresent(this::giveBack);
+            returns.pollCredit(nowNanos).ifPresent(this::giveBack);
         }
 
         private void send(int messages, int bytes) {
-            if (window.admits(messages, bytes)) {
-                there.add(new Batch(window.send(messages, bytes), messages, bytes));
-                Position underWay = window.sent().minus(reached);
-                if (!underWay.isWithin(LIMIT)) {
+            if (window.hasCreditFor(messages, bytes)) {
+                there.add(new Batch(window.recordSent(messages, bytes), messages, bytes));
+                StreamPosition underWay = window.sent().minus(reached);
+                if (!underWay.isAtMost(LIMIT)) {
                     throw new TooMuch(underWay);
                 }
                 return;
             }
             blocked++;
-            window.blocked(nowNanos);
-            if (window.probe(nowNanos)) {
+            window.markBlocked(nowNanos);
+            if (window.tryStartProbe(nowNanos)) {
                 there.add(new Batch(window.sent(), 0, 0));
             }
         }
 
         private void take(Batch batch) {
-            if (returns.arrived(batch.before(), batch.messages(), batch.bytes(), nowNanos)) {
-                reached =
-                        batch.messages() == 0 ? batch.before() : batch.before().plus(batch.messages(), batch.bytes());
+            if (returns.onBatch(batch.before(), batch.messages(), batch.bytes(), nowNanos)) {
+                reached = batch.messages() == 0
+                        ? batch.before()
+                        : batch.before().plusBatch(batch.messages(), batch.bytes());
             }
         }
 
-        private void giveBack(Position position) {
+        private void giveBack(StreamPosition position) {
             back.add(says == Says.POSITION ? position : position.minus(returned));
             returned = position;
         }
 
-        private void credit(Position said) {
+        private void credit(StreamPosition said) {
             credited = says == Says.POSITION ? said : behind(credited, said);
-            window.returned(credited);
+            window.onCredit(credited);
         }
 
         /** So much further, but not beyond what was sent. */
-        private Position behind(Position from, Position distance) {
-            Position sent = window.sent();
-            return new Position(
+        private StreamPosition behind(StreamPosition from, StreamPosition distance) {
+            StreamPosition sent = window.sent();
+            return new StreamPosition(
                     Math.min(sent.batches(), from.batches() + distance.batches()),
                     Math.min(sent.messages(), from.messages() + distance.messages()),
                     Math.min(sent.bytes(), from.bytes() + distance.bytes()));

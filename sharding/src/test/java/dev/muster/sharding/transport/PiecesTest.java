@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.Encoded;
-import dev.muster.sharding.request.Delivery;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.ReplyTo;
+import dev.muster.sharding.request.RequestDelivery;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ class PiecesTest {
         ORDER_IGNORED
     }
 
-    private record Sent(Position before, List<Object> content, int bytes) {}
+    private record Sent(StreamPosition before, List<Object> content, int bytes) {}
 
     /** What arrived is not what was sent, or not in its order. */
     private static final class Wrong extends RuntimeException {
@@ -46,7 +46,7 @@ class PiecesTest {
     }
 
     @Test
-    void messages_arrive_whole_and_in_the_order_of_their_entity_whatever_the_network_loses() {
+    void messages_arrive_intact_and_in_entity_order_despite_network_loss() {
         int whole = 0;
         int passed = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
@@ -56,28 +56,28 @@ class PiecesTest {
             passed += stream.passed;
 
             assertThat(stream.lossesInCalm()).as("seed %d", seed).isZero();
-            assertThat(stream.assembly.size()).as("seed %d", seed).isZero();
+            assertThat(stream.assembler.bufferedBytes()).as("seed %d", seed).isZero();
         }
         assertThat(whole).as("large messages that arrived").isGreaterThan(10 * SEEDS);
         assertThat(passed).as("small messages that passed large ones").isGreaterThan(10 * SEEDS);
     }
 
     @Test
-    void a_message_made_of_two_halves_would_be_found() {
+    void the_check_detects_a_message_assembled_from_two_different_messages() {
         assertThatExceptionOfType(Wrong.class)
                 .isThrownBy(() -> runAll(Fault.GAP_IGNORED))
                 .withMessageContaining("two halves");
     }
 
     @Test
-    void a_small_message_that_passes_a_large_one_to_the_same_entity_would_be_found() {
+    void the_check_detects_a_small_message_overtaking_a_large_one_to_the_same_entity() {
         assertThatExceptionOfType(Wrong.class)
                 .isThrownBy(() -> runAll(Fault.ORDER_IGNORED))
                 .withMessageContaining("behind");
     }
 
-    private static boolean isLarge(Item item) {
-        return item.size() > Piece.LARGEST;
+    private static boolean isLarge(StreamItem item) {
+        return item.payloadBytes() > MessageChunk.MAX_BYTES;
     }
 
     private static void runAll(Fault fault) {
@@ -89,7 +89,7 @@ class PiecesTest {
     private static final class Stream {
         private final SplittableRandom random;
         private final Fault fault;
-        private final Queue<Item> queue = new ArrayDeque<>();
+        private final Queue<StreamItem> queue = new ArrayDeque<>();
         private final List<Sent> network = new ArrayList<>();
         private final List<Sent> delivered = new ArrayList<>();
         /** The last message that arrived, by entity. */
@@ -97,11 +97,11 @@ class PiecesTest {
         /** The last message that is known to be the last of a shard. */
         private final Map<Integer, Integer> flushed = new TreeMap<>();
 
-        private SendOrder order = new SendOrder(PiecesTest::isLarge);
+        private SendSequencer order = new SendSequencer(PiecesTest::isLarge);
         private int largeFrom;
-        private Position sent = Position.START;
-        private ReceiveWindow window = new ReceiveWindow(Position.START, 0);
-        private Assembly assembly = new Assembly();
+        private StreamPosition sent = StreamPosition.START;
+        private ReceiveWindow window = new ReceiveWindow(StreamPosition.START, 0);
+        private ChunkAssembler assembler = new ChunkAssembler();
         private int lastNumber;
         private int offered;
         private int taken;
@@ -138,7 +138,7 @@ class PiecesTest {
         }
 
         private void sendAll() {
-            while (send(1) || order.large() != null || !network.isEmpty()) {
+            while (send(1) || order.peekLarge() != null || !network.isEmpty()) {
                 deliver();
             }
         }
@@ -148,44 +148,45 @@ class PiecesTest {
                 lastNumber++;
                 offered++;
                 if (random.nextInt(10) == 0) {
-                    queue.add(new Item.Flushed("Text", random.nextInt(SHARDS), 1, lastNumber));
+                    queue.add(new StreamItem.FlushMarker("Text", random.nextInt(SHARDS), 1, lastNumber));
                     continue;
                 }
                 int entity = random.nextInt(ENTITIES);
                 boolean isLarge = random.nextInt(4) == 0;
-                int size = isLarge ? Piece.LARGEST * (2 + random.nextInt(2)) : 8;
-                queue.add(new Item.Request(entity % SHARDS, 1, message("e" + entity, lastNumber, size)));
+                int size = isLarge ? MessageChunk.MAX_BYTES * (2 + random.nextInt(2)) : 8;
+                queue.add(new StreamItem.Request(entity % SHARDS, 1, message("e" + entity, lastNumber, size)));
             }
         }
 
         /** The number of the message, again and again. */
-        private static Delivery message(String entityId, int number, int size) {
+        private static RequestDelivery message(String entityId, int number, int size) {
             ByteBuffer bytes = ByteBuffer.allocate(size);
             while (bytes.hasRemaining()) {
                 bytes.putInt(number);
             }
-            Encoded request = new Encoded(entityId, new Cbor(bytes.array()));
-            return new Delivery("Text", entityId, request, ReplyTo.NOBODY);
+            EncodedValue request = new EncodedValue(entityId, new Cbor(bytes.array()));
+            return new RequestDelivery("Text", entityId, request, ReplyTo.IGNORE);
         }
 
         /** Sends a piece and some small messages; false when there is nothing to send. */
         private boolean send(int most) {
             List<Object> content = new ArrayList<>();
             int bytes = 0;
-            if (order.large() instanceof Item.Request large) {
-                Piece piece = Piece.of(((Encoded) large.delivery().request()).cbor(), largeFrom);
-                content.add(List.of(large, piece));
-                bytes += piece.bytes().size();
-                largeFrom = piece.end();
-                if (piece.isLast()) {
+            if (order.peekLarge() instanceof StreamItem.Request large) {
+                MessageChunk chunk =
+                        MessageChunk.of(((EncodedValue) large.delivery().request()).cbor(), largeFrom);
+                content.add(List.of(large, chunk));
+                bytes += chunk.bytes().size();
+                largeFrom = chunk.endOffset();
+                if (chunk.isLast()) {
                     largeFrom = 0;
-                    order.largeHasLeft();
+                    order.finishLarge();
                 }
             }
             for (int room = most; room > 0; room--) {
-                Item item = fault == Fault.ORDER_IGNORED && queue.peek() != null && !isLarge(queue.peek())
+                StreamItem item = fault == Fault.ORDER_IGNORED && queue.peek() != null && !isLarge(queue.peek())
                         ? queue.remove()
-                        : order.next(queue::poll);
+                        : order.pollSmall(queue::poll);
                 if (item == null) {
                     break;
                 }
@@ -194,7 +195,7 @@ class PiecesTest {
             }
             if (!content.isEmpty()) {
                 network.add(new Sent(sent, content, bytes));
-                sent = sent.plus(content.size(), bytes);
+                sent = sent.plusBatch(content.size(), bytes);
             }
             return !content.isEmpty();
         }
@@ -210,11 +211,11 @@ class PiecesTest {
             network.clear();
             queue.clear();
             delivered.clear();
-            order = new SendOrder(PiecesTest::isLarge);
+            order = new SendSequencer(PiecesTest::isLarge);
             largeFrom = 0;
-            sent = Position.START;
-            window = new ReceiveWindow(Position.START, 0);
-            assembly = new Assembly();
+            sent = StreamPosition.START;
+            window = new ReceiveWindow(StreamPosition.START, 0);
+            assembler = new ChunkAssembler();
         }
 
         private void deliver() {
@@ -224,21 +225,21 @@ class PiecesTest {
             Sent batch = network.remove(0);
             delivered.add(batch);
             long lostBefore = window.lostMessages();
-            if (!window.arrived(batch.before(), batch.content().size(), batch.bytes(), 0)) {
+            if (!window.onBatch(batch.before(), batch.content().size(), batch.bytes(), 0)) {
                 return;
             }
             if (window.lostMessages() > lostBefore && fault != Fault.GAP_IGNORED) {
-                assembly.lost();
+                assembler.reset();
             }
             for (Object part : batch.content()) {
-                if (part instanceof Item.Request small) {
-                    passed += assembly.size() > 0 ? 1 : 0;
-                    take(small, ((Encoded) small.delivery().request()).cbor());
-                } else if (part instanceof Item.Flushed last) {
+                if (part instanceof StreamItem.Request small) {
+                    passed += assembler.bufferedBytes() > 0 ? 1 : 0;
+                    take(small, ((EncodedValue) small.delivery().request()).cbor());
+                } else if (part instanceof StreamItem.FlushMarker last) {
                     taken++;
                     flushed.merge(last.shard(), (int) last.round(), Math::max);
-                } else if (part instanceof List<?> pair && pair.get(0) instanceof Item.Request large) {
-                    Cbor message = assembly.add((Piece) pair.get(1));
+                } else if (part instanceof List<?> pair && pair.get(0) instanceof StreamItem.Request large) {
+                    Cbor message = assembler.addChunk((MessageChunk) pair.get(1));
                     if (message != null) {
                         whole++;
                         take(large, message);
@@ -247,7 +248,7 @@ class PiecesTest {
             }
         }
 
-        private void take(Item.Request request, Cbor message) {
+        private void take(StreamItem.Request request, Cbor message) {
             taken++;
             ByteBuffer bytes = ByteBuffer.wrap(message.bytes());
             int number = bytes.getInt();

@@ -29,7 +29,7 @@ final class TimingDependence {
             // Processes
             "java/lang/Process",
             "dev/muster/(harness|cassandra)/",
-            "dev/muster/faults/machine/Program\\b",
+            "dev/muster/faults/machine/SystemProgram\\b",
             "dev/muster/testkit/(ClusterTest|process/Conductor)\\b",
             // Sockets
             "java/net/(Server|Datagram)?Socket;",

@@ -31,33 +31,33 @@ public final class Cassandra {
         int port = 9042;
         int servers = 1;
         Path data = Path.of("muster-cassandra");
-        boolean isChild = false;
-        Deque<String> rest = new ArrayDeque<>(List.of(arguments));
-        while (!rest.isEmpty()) {
-            String option = rest.removeFirst();
-            String value = rest.isEmpty() ? "" : rest.peekFirst();
+        boolean exitsWithParent = false;
+        Deque<String> remaining = new ArrayDeque<>(List.of(arguments));
+        while (!remaining.isEmpty()) {
+            String option = remaining.removeFirst();
+            String value = remaining.isEmpty() ? "" : remaining.peekFirst();
             if (option.equals("--with-parent")) {
-                isChild = true;
+                exitsWithParent = true;
             } else if (option.equals("--port") && value.matches("[0-9]{1,5}")) {
-                port = Integer.parseInt(rest.removeFirst());
+                port = Integer.parseInt(remaining.removeFirst());
             } else if (option.equals("--servers") && value.matches("[1-5]")) {
-                servers = Integer.parseInt(rest.removeFirst());
+                servers = Integer.parseInt(remaining.removeFirst());
             } else if (option.equals("--data") && !value.isEmpty()) {
-                data = Path.of(rest.removeFirst());
+                data = Path.of(remaining.removeFirst());
             } else {
                 System.err.println(USAGE);
                 System.exit(option.equals("--help") ? 0 : 2);
             }
         }
-        Runnable awaitEnd = isChild ? () -> awaitEndOf(System.in) : Cassandra::awaitSignal;
+        Runnable awaitShutdown = exitsWithParent ? () -> awaitEndOfInput(System.in) : Cassandra::awaitSignal;
         try {
             if (servers == 1) {
-                runServer(data, port, awaitEnd);
+                runServer(data, port, awaitShutdown);
             } else {
-                runRing(data, CassandraRing.Options.of(servers).withPort(port), awaitEnd);
+                runRing(data, CassandraRing.Options.of(servers).withPort(port), awaitShutdown);
             }
-        } catch (IllegalArgumentException unusable) {
-            System.err.println("muster cassandra: " + unusable.getMessage());
+        } catch (IllegalArgumentException invalid) {
+            System.err.println("muster cassandra: " + invalid.getMessage());
             System.exit(2);
         } catch (IllegalStateException failed) {
             System.err.println("muster cassandra: " + failed.getMessage());
@@ -65,15 +65,16 @@ public final class Cassandra {
         }
     }
 
-    private static void runServer(Path data, int port, Runnable awaitEnd) throws IOException, InterruptedException {
+    private static void runServer(Path data, int port, Runnable awaitShutdown)
+            throws IOException, InterruptedException {
         try (CassandraServer server = CassandraServer.start(data, port)) {
             System.out.println("READY " + server.address() + " " + CassandraServer.DATACENTER);
             System.out.flush();
-            awaitEnd.run();
+            awaitShutdown.run();
         }
     }
 
-    private static void runRing(Path data, CassandraRing.Options options, Runnable awaitEnd)
+    private static void runRing(Path data, CassandraRing.Options options, Runnable awaitShutdown)
             throws IOException, InterruptedException {
         try (CassandraRing ring = CassandraRing.start(data, options)) {
             String addresses = String.join(",", ring.addresses());
@@ -85,12 +86,12 @@ public final class Cassandra {
             System.out.println("Create the schema with " + replicas + " replicas:");
             System.out.println("  ./muster ctl schema --apply --copies " + replicas + " --servers " + addresses);
             System.out.flush();
-            awaitEnd.run();
+            awaitShutdown.run();
         }
     }
 
     /** Returns when whoever holds the other end has ended, however that happened. */
-    private static void awaitEndOf(InputStream input) {
+    private static void awaitEndOfInput(InputStream input) {
         try {
             while (input.read() >= 0) {
                 // The parent says nothing; it only ends.

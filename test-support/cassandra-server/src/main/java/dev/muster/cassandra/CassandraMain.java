@@ -12,7 +12,7 @@ final class CassandraMain {
     /** The system property that names a file in which the server reports how many ring members it considers up. */
     static final String LIVE_SERVERS_FILE = "ring.live-servers-file";
 
-    private static final int BETWEEN_LOOKS_MILLIS = 250;
+    private static final int POLL_INTERVAL_MILLIS = 250;
 
     private CassandraMain() {}
 
@@ -24,10 +24,10 @@ final class CassandraMain {
      * @throws ReflectiveOperationException if the jars are missing
      */
     public static void main(String[] arguments) throws ReflectiveOperationException, IOException, InterruptedException {
-        Optional<ProcessHandle> keeper = ProcessHandle.of(Long.parseLong(arguments[0]));
+        Optional<ProcessHandle> owner = ProcessHandle.of(Long.parseLong(arguments[0]));
         Thread watcher = new Thread(
                 () -> {
-                    keeper.ifPresent(CassandraMain::awaitEndOf);
+                    owner.ifPresent(CassandraMain::awaitExit);
                     Runtime.getRuntime().halt(0);
                 },
                 "keeper-watch");
@@ -55,16 +55,16 @@ final class CassandraMain {
                 Files.writeString(file, Integer.toString(live));
                 reported = live;
             }
-            Thread.sleep(BETWEEN_LOOKS_MILLIS);
+            Thread.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 
     /** A process that nobody has buried yet still counts as alive, but it has no command any more. */
-    private static void awaitEndOf(ProcessHandle keeper) {
-        Optional<String> command = keeper.info().command();
+    private static void awaitExit(ProcessHandle owner) {
+        Optional<String> command = owner.info().command();
         try {
-            while (keeper.isAlive() && keeper.info().command().equals(command)) {
-                Thread.sleep(BETWEEN_LOOKS_MILLIS);
+            while (owner.isAlive() && owner.info().command().equals(command)) {
+                Thread.sleep(POLL_INTERVAL_MILLIS);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

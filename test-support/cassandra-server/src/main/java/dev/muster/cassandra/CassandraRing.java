@@ -1,6 +1,6 @@
 package dev.muster.cassandra;
 
-import dev.muster.cassandra.CassandraServer.Launch;
+import dev.muster.cassandra.CassandraServer.LaunchOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,23 +86,23 @@ public final class CassandraRing implements AutoCloseable {
         }
     }
 
-    private CassandraRing(Path folder, Options options, RingLayout layout) {
+    private CassandraRing(Path directory, Options options, RingLayout layout) {
         this.options = options;
         this.layout = layout;
         this.servers = IntStream.rangeClosed(1, options.servers())
-                .mapToObj(number -> new Server(number, folder.resolve("server-" + number)))
+                .mapToObj(number -> new Server(number, directory.resolve("server-" + number)))
                 .toList();
     }
 
     /**
      * Starts the servers and waits until each one accepts clients and considers all others up.
      *
-     * @param folder where data and logs are kept; an earlier ring of the same size in this folder is reopened
+     * @param directory where data and logs are kept; an earlier ring of the same size in this folder is reopened
      * @throws IllegalStateException if the ring does not start; the message gives the reason
      */
-    public static CassandraRing start(Path folder, Options options) throws IOException, InterruptedException {
-        CassandraRing ring =
-                new CassandraRing(folder, options, RingLayout.claim(folder, options.servers(), options.port()));
+    public static CassandraRing start(Path directory, Options options) throws IOException, InterruptedException {
+        CassandraRing ring = new CassandraRing(
+                directory, options, RingLayout.loadOrCreate(directory, options.servers(), options.port()));
         try {
             for (Server server : ring.servers) {
                 server.spawn();
@@ -160,13 +160,13 @@ public final class CassandraRing implements AutoCloseable {
     /** One server of the ring. It keeps its address and data across restarts. */
     public final class Server {
         private final int number;
-        private final Path folder;
+        private final Path directory;
         private @Nullable CassandraServer process;
         private boolean isFrozen;
 
-        private Server(int number, Path folder) {
+        private Server(int number, Path directory) {
             this.number = number;
-            this.folder = folder;
+            this.directory = directory;
         }
 
         /** Returns the address for clients, as {@code host:port}. */
@@ -176,7 +176,7 @@ public final class CassandraRing implements AutoCloseable {
 
         /** Returns the log file, to which every run of this server appends. */
         public Path log() {
-            return folder.resolve(CassandraServer.LOG_FILE);
+            return directory.resolve(CassandraServer.LOG_FILE);
         }
 
         /**
@@ -232,13 +232,13 @@ public final class CassandraRing implements AutoCloseable {
         private void spawn() throws IOException {
             Files.deleteIfExists(liveServersFile());
             String settings = "auto_bootstrap: false\ninitial_token: " + layout.token(number) + "\n"
-                    + options.paxos().settings() + "\n";
+                    + options.paxos().toYaml() + "\n";
             List<String> flags = new ArrayList<>(JVM_FLAGS);
             flags.add("-D" + CassandraMain.LIVE_SERVERS_FILE + "="
                     + liveServersFile().toAbsolutePath());
-            Launch launch = new Launch(settings, flags, ProcessHandle.current());
+            LaunchOptions launch = new LaunchOptions(settings, flags, ProcessHandle.current());
             CassandraServer started =
-                    CassandraServer.spawn(folder, layout.endpoint(number), options.commitLog(), launch);
+                    CassandraServer.spawn(directory, layout.endpoint(number), options.commitLog(), launch);
             process = started;
             Process watchdog = new ProcessBuilder("sh", "-c", WATCHDOG, Long.toString(pid()))
                     .redirectErrorStream(true)
@@ -275,7 +275,7 @@ public final class CassandraRing implements AutoCloseable {
         }
 
         private Path liveServersFile() {
-            return folder.resolve("live-servers");
+            return directory.resolve("live-servers");
         }
     }
 }

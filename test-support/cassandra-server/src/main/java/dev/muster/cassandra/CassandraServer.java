@@ -26,33 +26,33 @@ import java.util.concurrent.TimeUnit;
  * <p>Its jars are beside this class, in a folder that Maven fills; they are on no other class path.
  */
 public final class CassandraServer implements AutoCloseable {
-    /** The name of the data centre, which every client must say. */
+    /** The name of the data center, which every client must say. */
     public static final String DATACENTER = "datacenter1";
 
     static final String LOG_FILE = "cassandra.log";
 
     /** The newest Java that this Cassandra supports. Later ones let nobody set a security manager. */
-    private static final int NEWEST_JAVA = 17;
+    private static final int MAX_JAVA_VERSION = 17;
 
     /** Names another Java than the one that runs this. */
-    private static final String JAVA_HOME = "MUSTER_CASSANDRA_JAVA_HOME";
+    private static final String JAVA_HOME_VARIABLE = "MUSTER_CASSANDRA_JAVA_HOME";
 
-    private static final Duration START_LIMIT = Duration.ofMinutes(3);
-    private static final int CONNECT_MILLIS = 500;
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    private static final int CONNECT_TIMEOUT_MILLIS = 500;
     private static final String LOOPBACK = "127.0.0.1";
 
     private final Process process;
     private final Endpoint endpoint;
-    private final Path log;
+    private final Path logFile;
 
     /**
      * How one server differs from another.
      *
      * @param settings more lines for its {@code cassandra.yaml}
      * @param flags more flags for its JVM
-     * @param keeper the process with which it ends
+     * @param owner the process with which it ends
      */
-    record Launch(String settings, List<String> flags, ProcessHandle keeper) {}
+    record LaunchOptions(String settings, List<String> flags, ProcessHandle owner) {}
 
     /**
      * Where a server listens.
@@ -63,38 +63,40 @@ public final class CassandraServer implements AutoCloseable {
      */
     record Endpoint(String host, int port, int storagePort, List<String> seeds) {}
 
-    private CassandraServer(Process process, Endpoint endpoint, Path log) {
+    private CassandraServer(Process process, Endpoint endpoint, Path logFile) {
         this.process = process;
         this.endpoint = endpoint;
-        this.log = log;
+        this.logFile = logFile;
     }
 
     /**
      * Starts a node and waits until it can be reached.
      *
-     * @param folder where its data and its log go; what an earlier node left there is there again
+     * @param directory where its data and its log go; what an earlier node left there is there again
      * @param port where clients reach it; 0 takes a free one
      * @throws IllegalStateException if it does not start; the message says why
      */
-    public static CassandraServer start(Path folder, int port) throws IOException, InterruptedException {
-        return start(folder, port, new Launch("", List.of(), ProcessHandle.current()));
+    public static CassandraServer start(Path directory, int port) throws IOException, InterruptedException {
+        return start(directory, port, new LaunchOptions("", List.of(), ProcessHandle.current()));
     }
 
     /** As {@link #start(Path, int)} on a free port, with more lines in its {@code cassandra.yaml}. */
-    public static CassandraServer startWith(String settings, Path folder) throws IOException, InterruptedException {
-        return start(folder, 0, new Launch(settings, List.of(), ProcessHandle.current()));
+    public static CassandraServer startWithSettings(String settings, Path directory)
+            throws IOException, InterruptedException {
+        return start(directory, 0, new LaunchOptions(settings, List.of(), ProcessHandle.current()));
     }
 
     /** As {@link #start(Path, int)} on a free port, with JVM flags that override the frugal defaults. */
-    public static CassandraServer startWithFlags(List<String> flags, Path folder)
+    public static CassandraServer startWithFlags(List<String> flags, Path directory)
             throws IOException, InterruptedException {
-        return start(folder, 0, new Launch("", flags, ProcessHandle.current()));
+        return start(directory, 0, new LaunchOptions("", flags, ProcessHandle.current()));
     }
 
-    static CassandraServer start(Path folder, int port, Launch launch) throws IOException, InterruptedException {
-        int storagePort = free(0);
-        Endpoint endpoint = new Endpoint(LOOPBACK, free(port), storagePort, List.of(LOOPBACK));
-        CassandraServer server = spawn(folder, endpoint, CommitLogSync.PERIODIC, launch);
+    static CassandraServer start(Path directory, int port, LaunchOptions launch)
+            throws IOException, InterruptedException {
+        int storagePort = requireFreePort(0);
+        Endpoint endpoint = new Endpoint(LOOPBACK, requireFreePort(port), storagePort, List.of(LOOPBACK));
+        CassandraServer server = spawn(directory, endpoint, CommitLogSync.PERIODIC, launch);
         try {
             server.awaitClients();
             return server;
@@ -105,24 +107,24 @@ public final class CassandraServer implements AutoCloseable {
     }
 
     /** Starts the process without waiting for it to accept clients. */
-    static CassandraServer spawn(Path folder, Endpoint endpoint, CommitLogSync commitLog, Launch launch)
+    static CassandraServer spawn(Path directory, Endpoint endpoint, CommitLogSync commitLog, LaunchOptions launch)
             throws IOException {
-        Files.createDirectories(folder);
-        Path log = folder.resolve(LOG_FILE);
-        Process process = new ProcessBuilder(command(folder.toAbsolutePath(), endpoint, commitLog, launch))
+        Files.createDirectories(directory);
+        Path logFile = directory.resolve(LOG_FILE);
+        Process process = new ProcessBuilder(buildCommand(directory.toAbsolutePath(), endpoint, commitLog, launch))
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()))
                 .start();
-        return new CassandraServer(process, endpoint, log);
+        return new CassandraServer(process, endpoint, logFile);
     }
 
     /** Why no node can be started here, if that is so. */
-    public static Optional<String> obstacle() {
-        int present = Runtime.version().feature();
-        return System.getenv(JAVA_HOME) != null || present <= NEWEST_JAVA
+    public static Optional<String> findJavaIncompatibility() {
+        int javaVersion = Runtime.version().feature();
+        return System.getenv(JAVA_HOME_VARIABLE) != null || javaVersion <= MAX_JAVA_VERSION
                 ? Optional.empty()
-                : Optional.of("Cassandra does not run on Java " + present + "; set " + JAVA_HOME + " to a JDK "
-                        + NEWEST_JAVA);
+                : Optional.of("Cassandra does not run on Java " + javaVersion + "; set " + JAVA_HOME_VARIABLE
+                        + " to a JDK " + MAX_JAVA_VERSION);
     }
 
     /** Where clients reach it, as {@code host:port}. */
@@ -136,8 +138,8 @@ public final class CassandraServer implements AutoCloseable {
     }
 
     /** Where it writes what it does. */
-    public Path log() {
-        return log;
+    public Path logFile() {
+        return logFile;
     }
 
     /** Ends the process as {@code kill -9} does. */
@@ -150,81 +152,81 @@ public final class CassandraServer implements AutoCloseable {
         long startNanos = System.nanoTime();
         while (!isReachable()) {
             if (process.waitFor(100, TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException("Cassandra ended before it was up; its log: " + log);
+                throw new IllegalStateException("Cassandra exited during startup; its log: " + logFile);
             }
-            if (System.nanoTime() - startNanos > START_LIMIT.toNanos()) {
+            if (System.nanoTime() - startNanos > START_TIMEOUT.toNanos()) {
                 throw new IllegalStateException(
-                        "Cassandra was not up after " + START_LIMIT.toSeconds() + " s; its log: " + log);
+                        "Cassandra was not up after " + START_TIMEOUT.toSeconds() + " s; its log: " + logFile);
             }
         }
     }
 
     private boolean isReachable() {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);
+            socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_TIMEOUT_MILLIS);
             return true;
         } catch (IOException notYet) {
             return false;
         }
     }
 
-    private static List<String> command(Path folder, Endpoint endpoint, CommitLogSync commitLog, Launch launch)
-            throws IOException {
+    private static List<String> buildCommand(
+            Path directory, Endpoint endpoint, CommitLogSync commitLog, LaunchOptions launch) throws IOException {
         List<String> seeds = endpoint.seeds().stream()
                 .map(host -> host + ":" + endpoint.storagePort())
                 .toList();
-        Path settings = folder.resolve("cassandra.yaml");
+        Path settings = directory.resolve("cassandra.yaml");
         Files.writeString(
                 settings,
-                resource("cassandra.yaml")
-                                .replace("${folder}", folder.toString())
+                readResource("cassandra.yaml")
+                                .replace("${folder}", directory.toString())
                                 .replace("${host}", endpoint.host())
                                 .replace("${seeds}", String.join(",", seeds))
-                                .replace("${commit-log}", commitLog.settings())
+                                .replace("${commit-log}", commitLog.toYaml())
                                 .replace("${port}", Integer.toString(endpoint.port()))
                                 .replace("${storage-port}", Integer.toString(endpoint.storagePort()))
                         + launch.settings());
-        Path flags = folder.resolve("java.flags");
-        Files.writeString(flags, resource("java.flags"));
+        Path flags = directory.resolve("java.flags");
+        Files.writeString(flags, readResource("java.flags"));
         List<String> command = new ArrayList<>();
-        command.add(java().toString());
+        command.add(javaExecutable().toString());
         command.add("@" + flags);
         command.addAll(launch.flags());
         command.add("-Dcassandra.config=" + settings.toUri());
-        command.add("-Dcassandra.storagedir=" + folder);
+        command.add("-Dcassandra.storagedir=" + directory);
         command.add("-Dlogback.configurationFile=dev/muster/cassandra/logback.xml");
         command.add("-cp");
         command.add(classPath());
         command.add("dev.muster.cassandra.CassandraMain");
-        command.add(Long.toString(launch.keeper().pid()));
+        command.add(Long.toString(launch.owner().pid()));
         return command;
     }
 
-    private static Path java() {
-        obstacle().ifPresent(reason -> {
+    private static Path javaExecutable() {
+        findJavaIncompatibility().ifPresent(reason -> {
             throw new IllegalStateException(reason);
         });
-        String chosen = System.getenv(JAVA_HOME);
-        return Path.of(chosen == null ? System.getProperty("java.home") : chosen, "bin", "java");
+        String configuredHome = System.getenv(JAVA_HOME_VARIABLE);
+        return Path.of(configuredHome == null ? System.getProperty("java.home") : configuredHome, "bin", "java");
     }
 
     private static String classPath() {
-        Path jars = jars();
+        Path jars = jarDirectory();
         if (!Files.isDirectory(jars)) {
             throw new IllegalStateException(
                     "Cassandra's jars are not in " + jars
                             + "; Maven has to build test-support/cassandra-server in the same run: add -am to -pl, and -Pserver to -DskipTests");
         }
-        return classes() + File.pathSeparator + jars.resolve("*");
+        return classesLocation() + File.pathSeparator + jars.resolve("*");
     }
 
     /** Where the server's jars are: beside the classes of this module, if nobody says otherwise. */
-    static Path jars() {
+    static Path jarDirectory() {
         return Path.of(System.getProperty(
-                "muster.cassandra.jars", classes().resolveSibling("lib").toString()));
+                "muster.cassandra.jars", classesLocation().resolveSibling("lib").toString()));
     }
 
-    private static Path classes() {
+    private static Path classesLocation() {
         try {
             return Path.of(CassandraServer.class
                     .getProtectionDomain()
@@ -232,11 +234,11 @@ public final class CassandraServer implements AutoCloseable {
                     .getLocation()
                     .toURI());
         } catch (URISyntaxException impossible) {
-            throw new AssertionError("a class of ours must come from a file", impossible);
+            throw new AssertionError("The code source of CassandraServer is not a valid file URI", impossible);
         }
     }
 
-    private static String resource(String name) throws IOException {
+    private static String readResource(String name) throws IOException {
         try (InputStream resource = CassandraServer.class.getResourceAsStream(name)) {
             if (resource == null) {
                 throw new AssertionError(name + " is missing");
@@ -246,11 +248,11 @@ public final class CassandraServer implements AutoCloseable {
     }
 
     /** The port, if nobody listens there: whoever does would be taken for the server. 0 finds one. */
-    private static int free(int port) throws IOException {
+    private static int requireFreePort(int port) throws IOException {
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
-        } catch (BindException taken) {
-            throw new IllegalStateException("port " + port + " is in use; --port chooses another", taken);
+        } catch (BindException inUse) {
+            throw new IllegalStateException("port " + port + " is in use; --port chooses another", inUse);
         }
     }
 }

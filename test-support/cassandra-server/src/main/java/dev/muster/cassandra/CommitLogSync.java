@@ -9,7 +9,7 @@ public enum CommitLogSync {
     /** Before each write is acknowledged, with one sync for all writes that arrive within 15 ms. */
     GROUP;
 
-    String settings() {
+    String toYaml() {
         return switch (this) {
             case PERIODIC -> "commitlog_sync: periodic\ncommitlog_sync_period: 10000ms";
             case BATCH -> "commitlog_sync: batch";

@@ -9,7 +9,7 @@ public enum PaxosVariant {
     /** Available since Cassandra 4.1, with two round trips per conditional write. */
     V2;
 
-    String settings() {
+    String toYaml() {
         return "paxos_variant: " + name().toLowerCase(Locale.ROOT);
     }
 }

@@ -24,7 +24,7 @@ record RingLayout(List<String> hosts, int port, int storagePort) {
      *
      * @param port the port for clients; 0 chooses a free one
      */
-    static RingLayout claim(Path folder, int servers, int port) throws IOException {
+    static RingLayout loadOrCreate(Path directory, int servers, int port) throws IOException {
         List<String> hosts = IntStream.rangeClosed(1, servers)
                 .mapToObj(number -> "127.0.0." + number)
                 .toList();
@@ -37,13 +37,13 @@ record RingLayout(List<String> hosts, int port, int storagePort) {
         if (port != 0 && !canBind(hosts, port)) {
             throw new IllegalStateException("port " + port + " is in use; --port chooses another");
         }
-        Path file = Files.createDirectories(folder).resolve("ring");
+        Path file = Files.createDirectories(directory).resolve("ring");
         if (!Files.exists(file)) {
             Files.writeString(file, servers + " " + freePort(hosts, port));
         }
         int storagePort = savedStoragePort(file, servers);
         if (!canBind(hosts, storagePort)) {
-            throw new IllegalStateException("The ring in " + folder + " needs port " + storagePort
+            throw new IllegalStateException("The ring in " + directory + " needs port " + storagePort
                     + ", which is in use. Check whether the ring is already running.");
         }
         return new RingLayout(hosts, port == 0 ? freePort(hosts, storagePort) : port, storagePort);

@@ -18,9 +18,9 @@ import java.util.random.RandomGenerator;
  * have ended. Not thread safe: whoever runs the faults owns it.
  */
 public final class ActiveFaults {
-    private final LinkFaults usual;
+    private final LinkFaults baseline;
     private final List<Handle> active = new ArrayList<>();
-    private final SortedMap<Direction, LinkState> told = new TreeMap<>();
+    private final SortedMap<Direction, LinkState> lastReported = new TreeMap<>();
 
     /** One fault from its begin to its end. Equal to itself only. */
     public static final class Handle {
@@ -53,24 +53,24 @@ public final class ActiveFaults {
         this(LinkFaults.NONE);
     }
 
-    /** None; {@code usual} is what happens on every link without faults. */
-    public ActiveFaults(LinkFaults usual) {
-        this.usual = usual;
+    /** None; {@code baseline} is what happens on every link without faults. */
+    public ActiveFaults(LinkFaults baseline) {
+        this.baseline = baseline;
     }
 
     /**
      * A fault begins, on top of those that are on.
      *
      * @param effect one that lasts
-     * @param chance from which a cut of some directions draws which
+     * @param random from which a cut of some directions draws which
      * @throws IllegalArgumentException if the kind of fault {@linkplain FaultKind#isInstant() takes no time}
      */
-    public Handle begin(Effect effect, RandomGenerator chance) {
+    public Handle begin(Effect effect, RandomGenerator random) {
         if (effect.kind().isInstant()) {
-            throw new IllegalArgumentException("a fault that lasts is wanted, was [" + effect + "]");
+            throw new IllegalArgumentException("effect must have a duration, was [" + effect + "]");
         }
         Handle handle = new Handle(
-                effect, effect instanceof Effect.Cutting cutting ? cutting.directions(chance) : new TreeSet<>());
+                effect, effect instanceof Effect.Cutting cutting ? cutting.directions(random) : new TreeSet<>());
         active.add(handle);
         return handle;
     }
@@ -82,7 +82,7 @@ public final class ActiveFaults {
      */
     public void end(Handle handle) {
         if (!active.remove(handle)) {
-            throw new IllegalStateException("[" + handle + "] must be on, has ended");
+            throw new IllegalStateException("The fault [" + handle + "] is not active");
         }
     }
 
@@ -102,7 +102,7 @@ public final class ActiveFaults {
 
     /** What happens on every link without faults of its own. */
     public LinkFaults faultsOfAll() {
-        LinkFaults all = usual;
+        LinkFaults all = baseline;
         for (Handle handle : active) {
             if (handle.effect instanceof Effect.OnLinks onLinks
                     && onLinks.links().isAll()) {
@@ -117,7 +117,7 @@ public final class ActiveFaults {
         SortedSet<Direction> special = new TreeSet<>();
         for (Handle handle : active) {
             if (handle.effect instanceof Effect.OnLinks onLinks) {
-                special.addAll(Directions.of(onLinks.links(), List.of()));
+                special.addAll(Directions.resolve(onLinks.links(), List.of()));
             }
         }
         return special;
@@ -129,16 +129,16 @@ public final class ActiveFaults {
     }
 
     private LinkState state(Direction direction, LinkFaults all) {
-        LinkFaults here = all;
+        LinkFaults faults = all;
         boolean isCut = false;
         for (Handle handle : active) {
             isCut |= handle.cut.contains(direction);
             if (handle.effect instanceof Effect.OnLinks onLinks
-                    && onLinks.links().names(direction)) {
-                here = onLinks.on(here);
+                    && onLinks.links().explicitlyIncludes(direction)) {
+                faults = onLinks.on(faults);
             }
         }
-        return new LinkState(isCut ? LinkState.Passage.CUT : LinkState.Passage.OPEN, here);
+        return new LinkState(isCut ? LinkState.Passage.CUT : LinkState.Passage.OPEN, faults);
     }
 
     /** What holds for each direction between nodes of these names. */
@@ -156,12 +156,12 @@ public final class ActiveFaults {
     public SortedMap<Direction, LinkState> changes(Collection<String> names) {
         SortedMap<Direction, LinkState> changes = new TreeMap<>();
         for (Map.Entry<Direction, LinkState> entry : states(names).entrySet()) {
-            LinkState before = told.getOrDefault(entry.getKey(), LinkState.CLEAR);
-            if (!entry.getValue().equals(before)) {
+            LinkState previous = lastReported.getOrDefault(entry.getKey(), LinkState.CLEAR);
+            if (!entry.getValue().equals(previous)) {
                 changes.put(entry.getKey(), entry.getValue());
             }
         }
-        told.putAll(changes);
+        lastReported.putAll(changes);
         return changes;
     }
 }

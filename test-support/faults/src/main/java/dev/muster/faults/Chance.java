@@ -42,12 +42,12 @@ public final class Chance {
     /** A hash of all of them, in order. */
     public static long hashOf(byte[] bytes) {
         long hash = bytes.length;
-        int at = 0;
-        for (; at + Long.BYTES <= bytes.length; at += Long.BYTES) {
-            hash = hashed(hash, (long) LONGS.get(bytes, at));
+        int index = 0;
+        for (; index + Long.BYTES <= bytes.length; index += Long.BYTES) {
+            hash = hashed(hash, (long) LONGS.get(bytes, index));
         }
-        for (; at < bytes.length; at++) {
-            hash = hashed(hash, bytes[at]);
+        for (; index < bytes.length; index++) {
+            hash = hashed(hash, bytes[index]);
         }
         return hash;
     }
@@ -55,8 +55,8 @@ public final class Chance {
     /** A hash of all its characters, in order. */
     public static long hashOf(String text) {
         long hash = text.length();
-        for (int at = 0; at < text.length(); at++) {
-            hash = hashed(hash, text.charAt(at));
+        for (int index = 0; index < text.length(); index++) {
+            hash = hashed(hash, text.charAt(index));
         }
         return mixed(hash);
     }

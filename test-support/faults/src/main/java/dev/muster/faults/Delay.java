@@ -19,8 +19,7 @@ public record Delay(long leastNanos, long mostNanos, long tailMeanNanos) {
                     "delays must be ordered and at least 0, were " + leastNanos + " and " + mostNanos);
         }
         if (tailMeanNanos < 0 || tailMeanNanos >= 1L << 55) {
-            throw new IllegalArgumentException(
-                    "tailMeanNanos must be at least 0 and below 2 to the 55th, was " + tailMeanNanos);
+            throw new IllegalArgumentException("tailMeanNanos must be at least 0 and below 2^55, was " + tailMeanNanos);
         }
     }
 

@@ -14,8 +14,10 @@ final class Directions {
     /** From each of the first to each of the second. */
     static SortedSet<Direction> between(Collection<String> from, Collection<String> to) {
         SortedSet<Direction> directions = new TreeSet<>();
-        for (String one : from) {
-            to.stream().filter(other -> !other.equals(one)).forEach(other -> directions.add(new Direction(one, other)));
+        for (String sender : from) {
+            to.stream()
+                    .filter(receiver -> !receiver.equals(sender))
+                    .forEach(receiver -> directions.add(new Direction(sender, receiver)));
         }
         return directions;
     }
@@ -28,43 +30,43 @@ final class Directions {
     }
 
     /** The named ones, or, for all links, those between {@code names}. */
-    static SortedSet<Direction> of(Links links, Collection<String> names) {
+    static SortedSet<Direction> resolve(Links links, Collection<String> names) {
         return links.isAll() ? between(names, names) : between(links.from(), links.to());
     }
 
-    /** From each to all but its two neighbours in the ring of {@code names}. */
-    static SortedSet<Direction> acrossRing(List<String> names) {
+    /** From each to all but its two neighbors in the ring of {@code names}. */
+    static SortedSet<Direction> betweenNonNeighbors(List<String> names) {
         SortedSet<Direction> directions = new TreeSet<>();
         int count = names.size();
-        for (int at = 0; at < count; at++) {
+        for (int index = 0; index < count; index++) {
             List<String> others = new ArrayList<>(names);
-            others.remove(names.get(at));
-            others.remove(names.get((at + 1) % count));
-            others.remove(names.get((at + count - 1) % count));
-            directions.addAll(between(List.of(names.get(at)), others));
+            others.remove(names.get(index));
+            others.remove(names.get((index + 1) % count));
+            others.remove(names.get((index + count - 1) % count));
+            directions.addAll(between(List.of(names.get(index)), others));
         }
         return directions;
     }
 
     /** Each direction between the two sides with this probability. */
-    static SortedSet<Direction> some(
-            RandomGenerator chance, double share, Collection<String> left, Collection<String> right) {
-        SortedSet<Direction> drawn = new TreeSet<>();
-        draw(chance, share, left, right, drawn);
-        draw(chance, share, right, left, drawn);
-        return drawn;
+    static SortedSet<Direction> randomSubset(
+            RandomGenerator random, double probability, Collection<String> left, Collection<String> right) {
+        SortedSet<Direction> selected = new TreeSet<>();
+        addRandomly(random, probability, left, right, selected);
+        addRandomly(random, probability, right, left, selected);
+        return selected;
     }
 
-    private static void draw(
-            RandomGenerator chance,
-            double share,
+    private static void addRandomly(
+            RandomGenerator random,
+            double probability,
             Collection<String> from,
             Collection<String> to,
-            SortedSet<Direction> drawn) {
-        for (String one : from) {
-            for (String other : to) {
-                if (Chance.unit(chance.nextLong()) < share && !one.equals(other)) {
-                    drawn.add(new Direction(one, other));
+            SortedSet<Direction> selected) {
+        for (String sender : from) {
+            for (String receiver : to) {
+                if (Chance.unit(random.nextLong()) < probability && !sender.equals(receiver)) {
+                    selected.add(new Direction(sender, receiver));
                 }
             }
         }

@@ -13,7 +13,7 @@ public sealed interface Effect {
 
     /** The nodes it names, each once, in order; empty if it is about all or about none in particular. */
     default List<String> names() {
-        return Names.of(this);
+        return EffectNodeNames.namesIn(this);
     }
 
     private static List<String> without(List<String> names, String name) {
@@ -21,9 +21,9 @@ public sealed interface Effect {
     }
 
     /** A cut that leaves every node in reach of every other is a mistake, and a test under it shows nothing. */
-    private static void requireCut(String cut, SortedSet<Direction> most) {
-        if (most.isEmpty()) {
-            throw new IllegalArgumentException("a " + cut + " must cut a node from another");
+    private static void requireNonEmptyCut(String kindName, SortedSet<Direction> directions) {
+        if (directions.isEmpty()) {
+            throw new IllegalArgumentException("a " + kindName + " must cut at least one link");
         }
     }
 
@@ -35,11 +35,11 @@ public sealed interface Effect {
 
     /** Directions in which nothing arrives. */
     sealed interface Cutting extends Effect {
-        /** Which; {@code chance} decides where the effect leaves it open. */
-        SortedSet<Direction> directions(RandomGenerator chance);
+        /** Which; {@code random} decides where the effect leaves it open. */
+        SortedSet<Direction> directions(RandomGenerator random);
     }
 
-    /** Another behaviour of links. */
+    /** Another behavior of links. */
     sealed interface OnLinks extends Effect {
         /** Which links. */
         Links links();
@@ -96,7 +96,7 @@ public sealed interface Effect {
 
         @Override
         public String toString() {
-            return "slow " + name + " " + FaultText.print(slowness);
+            return "slow " + name + " " + FaultLineFormat.format(slowness);
         }
     }
 
@@ -116,7 +116,7 @@ public sealed interface Effect {
 
         @Override
         public String toString() {
-            return "clock " + name + " " + FaultText.offset(offsetNanos);
+            return "clock " + name + " " + FaultLineFormat.formatOffset(offsetNanos);
         }
     }
 
@@ -125,7 +125,7 @@ public sealed interface Effect {
         /** Checks that the links are named. */
         public OneWay {
             if (links.isAll()) {
-                throw new IllegalArgumentException("a cut needs named links, was all");
+                throw new IllegalArgumentException("a cut must name its links, was all");
             }
         }
 
@@ -135,7 +135,7 @@ public sealed interface Effect {
         }
 
         @Override
-        public SortedSet<Direction> directions(RandomGenerator chance) {
+        public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.between(links.from(), links.to());
         }
 
@@ -151,7 +151,7 @@ public sealed interface Effect {
         public Partition {
             left = List.copyOf(left);
             right = List.copyOf(right);
-            requireCut("partition", Directions.bothWays(left, right));
+            requireNonEmptyCut("partition", Directions.bothWays(left, right));
         }
 
         @Override
@@ -160,13 +160,13 @@ public sealed interface Effect {
         }
 
         @Override
-        public SortedSet<Direction> directions(RandomGenerator chance) {
+        public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.bothWays(left, right);
         }
 
         @Override
         public String toString() {
-            return "partition " + FaultText.sides(left, right);
+            return "partition " + FaultLineFormat.formatSides(left, right);
         }
     }
 
@@ -176,7 +176,7 @@ public sealed interface Effect {
         public Bridge {
             left = List.copyOf(left);
             right = List.copyOf(right);
-            requireCut("bridge", Directions.bothWays(without(left, via), without(right, via)));
+            requireNonEmptyCut("bridge", Directions.bothWays(without(left, via), without(right, via)));
         }
 
         @Override
@@ -185,22 +185,22 @@ public sealed interface Effect {
         }
 
         @Override
-        public SortedSet<Direction> directions(RandomGenerator chance) {
+        public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.bothWays(without(left, via), without(right, via));
         }
 
         @Override
         public String toString() {
-            return "bridge " + FaultText.sides(left, List.of(via), right);
+            return "bridge " + FaultLineFormat.formatSides(left, List.of(via), right);
         }
     }
 
     /** Lets each reach only the one before and the one after it. */
     record Ring(List<String> names) implements Cutting {
-        /** Copies the names and checks that there are at least four: in a smaller ring each is everybody's neighbour. */
+        /** Copies the names and checks that there are at least four: in a smaller ring each is everybody's neighbor. */
         public Ring {
             names = List.copyOf(names);
-            requireCut("ring", Directions.acrossRing(names));
+            requireNonEmptyCut("ring", Directions.betweenNonNeighbors(names));
         }
 
         @Override
@@ -209,13 +209,13 @@ public sealed interface Effect {
         }
 
         @Override
-        public SortedSet<Direction> directions(RandomGenerator chance) {
-            return Directions.acrossRing(names);
+        public SortedSet<Direction> directions(RandomGenerator random) {
+            return Directions.betweenNonNeighbors(names);
         }
 
         @Override
         public String toString() {
-            return "ring " + FaultText.sides(names);
+            return "ring " + FaultLineFormat.formatSides(names);
         }
     }
 
@@ -225,7 +225,7 @@ public sealed interface Effect {
         public Partial {
             left = List.copyOf(left);
             right = List.copyOf(right);
-            requireCut("partial partition", Directions.bothWays(left, right));
+            requireNonEmptyCut("partial partition", Directions.bothWays(left, right));
             if (!(share >= 0 && share <= 1)) {
                 throw new IllegalArgumentException("share must be between 0 and 1, was " + share);
             }
@@ -237,13 +237,13 @@ public sealed interface Effect {
         }
 
         @Override
-        public SortedSet<Direction> directions(RandomGenerator chance) {
-            return Directions.some(chance, share, left, right);
+        public SortedSet<Direction> directions(RandomGenerator random) {
+            return Directions.randomSubset(random, share, left, right);
         }
 
         @Override
         public String toString() {
-            return "partial " + FaultText.sides(left, right) + " share=" + share;
+            return "partial " + FaultLineFormat.formatSides(left, right) + " share=" + share;
         }
     }
 
@@ -251,21 +251,23 @@ public sealed interface Effect {
     record Unreliable(FaultKind kind, double probability, Links links) implements OnLinks {
         /** Checks the kind and the probability. */
         public Unreliable {
-            on(kind, probability, LinkFaults.NONE);
+            applyProbability(kind, probability, LinkFaults.NONE);
         }
 
         @Override
         public LinkFaults on(LinkFaults before) {
-            return on(kind, probability, before);
+            return applyProbability(kind, probability, before);
         }
 
-        private static LinkFaults on(FaultKind kind, double probability, LinkFaults before) {
+        private static LinkFaults applyProbability(FaultKind kind, double probability, LinkFaults before) {
             return switch (kind) {
                 case LOSS -> before.withLoss(probability);
                 case DUPLICATION -> before.withDuplication(probability);
                 case REPLAY -> before.withReplay(probability);
                 case CORRUPTION -> before.withCorruption(probability);
-                default -> throw new IllegalArgumentException("[" + kind.word() + "] has no probability");
+                default ->
+                    throw new IllegalArgumentException(
+                            "the fault kind [" + kind.word() + "] does not take a probability");
             };
         }
 
@@ -289,7 +291,7 @@ public sealed interface Effect {
 
         @Override
         public String toString() {
-            return "delay " + FaultText.print(delay) + " " + links;
+            return "delay " + FaultLineFormat.format(delay) + " " + links;
         }
     }
 
@@ -325,7 +327,7 @@ public sealed interface Effect {
 
         @Override
         public String toString() {
-            return "reordering " + FaultText.print(reordering) + " " + links;
+            return "reordering " + FaultLineFormat.format(reordering) + " " + links;
         }
     }
 
@@ -339,8 +341,8 @@ public sealed interface Effect {
         /** Whose connections break among nodes of these names: each pair once, the lesser name first. */
         public SortedSet<Direction> pairs(Collection<String> names) {
             SortedSet<Direction> pairs = new TreeSet<>();
-            for (Direction each : Directions.of(links, names)) {
-                pairs.add(each.compareTo(each.reversed()) < 0 ? each : each.reversed());
+            for (Direction direction : Directions.resolve(links, names)) {
+                pairs.add(direction.compareTo(direction.reversed()) < 0 ? direction : direction.reversed());
             }
             return pairs;
         }
@@ -393,7 +395,7 @@ public sealed interface Effect {
 
         @Override
         public String toString() {
-            return "jitter " + FaultText.time(mostNanos);
+            return "jitter " + FaultLineFormat.formatTime(mostNanos);
         }
     }
 }

@@ -22,8 +22,8 @@ public record Fault(long atNanos, Effect effect, long durationNanos) {
             throw new IllegalArgumentException("a fault must end within 292 years");
         }
         if (effect.kind().isInstant() && durationNanos != 0) {
-            throw new IllegalArgumentException(
-                    "a " + effect.kind().word() + " takes no time, was " + FaultText.time(durationNanos));
+            throw new IllegalArgumentException("a " + effect.kind().word() + " must have no duration, was "
+                    + FaultLineFormat.formatTime(durationNanos));
         }
     }
 
@@ -45,10 +45,10 @@ public record Fault(long atNanos, Effect effect, long durationNanos) {
     /** Its line in a plan, such as {@code 12.5s pause n3 8s}. */
     @Override
     public String toString() {
-        String begin = FaultText.time(atNanos) + " " + effect;
+        String prefix = FaultLineFormat.formatTime(atNanos) + " " + effect;
         if (effect.kind().isInstant()) {
-            return begin;
+            return prefix;
         }
-        return begin + " " + (isForever() ? "forever" : FaultText.time(durationNanos));
+        return prefix + " " + (isForever() ? "forever" : FaultLineFormat.formatTime(durationNanos));
     }
 }

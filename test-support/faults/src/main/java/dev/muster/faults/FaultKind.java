@@ -23,7 +23,7 @@ public enum FaultKind {
     PARTITION,
     /** Two sides are cut from each other, but for one node that reaches both. */
     BRIDGE,
-    /** Each node reaches only its two neighbours. */
+    /** Each node reaches only its two neighbors. */
     RING,
     /** Some directions between two sides are cut, drawn by chance. */
     PARTIAL,

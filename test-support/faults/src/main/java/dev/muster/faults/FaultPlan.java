@@ -57,17 +57,17 @@ public record FaultPlan(List<Fault> faults) {
      */
     public static FaultPlan parse(String text) {
         List<Fault> faults = new ArrayList<>();
-        int number = 0;
-        for (String typed : text.lines().toList()) {
+        int lineNumber = 0;
+        for (String rawLine : text.lines().toList()) {
             // An editor may leave a mark at the beginning, and a web page spaces that do not break.
-            String line = typed.replaceAll("\\p{Cf}", "").replaceAll("\\p{Z}", " ");
-            number++;
+            String line = rawLine.replaceAll("\\p{Cf}", "").replaceAll("\\p{Z}", " ");
+            lineNumber++;
             if (!line.isBlank() && !line.strip().startsWith("#")) {
                 try {
-                    faults.add(FaultText.parse(line));
-                } catch (IllegalArgumentException wrong) {
+                    faults.add(FaultLineFormat.parse(line));
+                } catch (IllegalArgumentException invalid) {
                     throw new IllegalArgumentException(
-                            "line " + number + " [" + line.strip() + "]: " + wrong.getMessage(), wrong);
+                            "line " + lineNumber + " [" + line.strip() + "]: " + invalid.getMessage(), invalid);
                 }
             }
         }
@@ -87,7 +87,7 @@ public record FaultPlan(List<Fault> faults) {
      * @param names at least two
      */
     public static FaultPlan random(long seed, List<String> names, long durationNanos, Set<FaultKind> kinds) {
-        return new Swarm(seed, names, durationNanos).plan(kinds);
+        return new SwarmPlanGenerator(seed, names, durationNanos).generate(kinds);
     }
 
     /**
@@ -101,7 +101,8 @@ public record FaultPlan(List<Fault> faults) {
                     .filter(name -> !names.contains(name))
                     .toList();
             if (!unknown.isEmpty()) {
-                throw new IllegalArgumentException("[" + fault + "]: there is no node " + unknown + ", only " + names);
+                throw new IllegalArgumentException(
+                        "[" + fault + "]: unknown nodes " + unknown + "; the known nodes are " + names);
             }
         }
         return this;

@@ -35,7 +35,7 @@ public interface FaultyNetwork extends AutoCloseable {
      * @throws IllegalArgumentException if one is not attached
      * @throws UnsupportedOperationException if {@link #cannot} says so
      */
-    void reset(String one, String other);
+    void reset(String first, String second);
 
     /** The rules in force and what they have counted, for a person. */
     String describe();

@@ -35,7 +35,7 @@ public record Links(List<String> from, List<String> to) {
     }
 
     /** Whether {@code direction} is among those that are named; never, where every link is meant. */
-    boolean names(Direction direction) {
+    boolean explicitlyIncludes(Direction direction) {
         return from.contains(direction.from()) && to.contains(direction.to());
     }
 

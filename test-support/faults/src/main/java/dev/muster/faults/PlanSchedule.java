@@ -12,7 +12,7 @@ import java.util.OptionalLong;
  * the plan starts. Not thread safe: whoever runs the plan owns it.
  */
 public final class PlanSchedule {
-    private final Deque<Step> left;
+    private final Deque<Step> remaining;
 
     /** Which end of a fault. */
     public enum Moment {
@@ -47,12 +47,12 @@ public final class PlanSchedule {
             }
         }
         steps.sort(Comparator.comparingLong(Step::atNanos));
-        this.left = new ArrayDeque<>(steps);
+        this.remaining = new ArrayDeque<>(steps);
     }
 
     /** When the next step is due; empty when none is left. */
     public OptionalLong nextNanos() {
-        Step next = left.peek();
+        Step next = remaining.peek();
         return next == null ? OptionalLong.empty() : OptionalLong.of(next.atNanos());
     }
 
@@ -62,10 +62,10 @@ public final class PlanSchedule {
      */
     public List<Step> due(long nowNanos) {
         List<Step> due = new ArrayList<>();
-        Step next = left.peek();
+        Step next = remaining.peek();
         while (next != null && next.atNanos() <= nowNanos) {
-            due.add(left.remove());
-            next = left.peek();
+            due.add(remaining.remove());
+            next = remaining.peek();
         }
         return due;
     }

@@ -14,7 +14,7 @@ public record Reordering(double probability, long byNanos) {
     public Reordering {
         requireProbability("reordering", probability);
         if (byNanos < 0 || byNanos >= 1L << 60) {
-            throw new IllegalArgumentException("byNanos must be at least 0 and below 2 to the 60th, was " + byNanos);
+            throw new IllegalArgumentException("byNanos must be at least 0 and below 2^60, was " + byNanos);
         }
     }
 

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
  */
 public final class Shrinking {
     private final Predicate<FaultPlan> fails;
-    private final int mostTries;
-    private final Map<FaultPlan, Boolean> tried = new HashMap<>();
+    private final int maxTries;
+    private final Map<FaultPlan, Boolean> failedByPlan = new HashMap<>();
     private FaultPlan smallest;
 
     /**
@@ -26,26 +26,26 @@ public final class Shrinking {
      */
     public record Result(FaultPlan plan, int tries, boolean isMinimal) {}
 
-    private Shrinking(FaultPlan failing, Predicate<FaultPlan> fails, int mostTries) {
+    private Shrinking(FaultPlan failing, Predicate<FaultPlan> fails, int maxTries) {
         this.smallest = failing;
         this.fails = fails;
-        this.mostTries = mostTries;
+        this.maxTries = maxTries;
     }
 
     /**
      * Shrinks {@code failing}.
      *
      * @param fails runs a plan, always the same way, and says whether it fails as {@code failing} does
-     * @param mostTries the most runs, at least 1
+     * @param maxTries the most runs, at least 1
      * @throws IllegalArgumentException when {@code failing} does not fail
      */
-    public static Result of(FaultPlan failing, Predicate<FaultPlan> fails, int mostTries) {
-        Shrinking shrinking = new Shrinking(failing, fails, mostTries);
-        if (!shrinking.fails(failing)) {
+    public static Result of(FaultPlan failing, Predicate<FaultPlan> fails, int maxTries) {
+        Shrinking shrinking = new Shrinking(failing, fails, maxTries);
+        if (!shrinking.runAndCheckFails(failing)) {
             throw new IllegalArgumentException("the plan to shrink must fail:\n" + failing.print());
         }
         shrinking.shrink();
-        return new Result(shrinking.smallest, shrinking.tried.size(), !shrinking.isExhausted());
+        return new Result(shrinking.smallest, shrinking.failedByPlan.size(), !shrinking.isExhausted());
     }
 
     private void shrink() {
@@ -59,67 +59,67 @@ public final class Shrinking {
 
     /** The algorithm ddmin: ever smaller parts of the plan, each alone, then all but each. */
     private void dropFaults() {
-        if (shrinksTo(List.of())) {
+        if (tryShrinkTo(List.of())) {
             return;
         }
         int parts = 2;
         while (smallest.faults().size() > 1 && !isExhausted()) {
-            int count = Math.min(parts, smallest.faults().size());
-            if (keepOnePart(count)) {
+            int partCount = Math.min(parts, smallest.faults().size());
+            if (tryEachSubset(partCount)) {
                 parts = 2;
-            } else if (dropOnePart(count)) {
-                parts = Math.max(count - 1, 2);
-            } else if (count < smallest.faults().size()) {
-                parts = 2 * count;
+            } else if (tryEachComplement(partCount)) {
+                parts = Math.max(partCount - 1, 2);
+            } else if (partCount < smallest.faults().size()) {
+                parts = 2 * partCount;
             } else {
                 return;
             }
         }
     }
 
-    private boolean keepOnePart(int count) {
+    private boolean tryEachSubset(int partCount) {
         List<Fault> all = smallest.faults();
-        for (int part = 0; part < count; part++) {
-            if (shrinksTo(all.subList(begin(all, part, count), begin(all, part + 1, count)))) {
+        for (int part = 0; part < partCount; part++) {
+            if (tryShrinkTo(all.subList(partStart(all, part, partCount), partStart(all, part + 1, partCount)))) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean dropOnePart(int count) {
+    private boolean tryEachComplement(int partCount) {
         List<Fault> all = smallest.faults();
-        for (int part = 0; part < count; part++) {
-            List<Fault> others = new ArrayList<>(all.subList(0, begin(all, part, count)));
-            others.addAll(all.subList(begin(all, part + 1, count), all.size()));
-            if (shrinksTo(others)) {
+        for (int part = 0; part < partCount; part++) {
+            List<Fault> others = new ArrayList<>(all.subList(0, partStart(all, part, partCount)));
+            others.addAll(all.subList(partStart(all, part + 1, partCount), all.size()));
+            if (tryShrinkTo(others)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static int begin(List<Fault> all, int part, int count) {
-        return (int) ((long) all.size() * part / count);
+    private static int partStart(List<Fault> all, int part, int partCount) {
+        return (int) ((long) all.size() * part / partCount);
     }
 
     /** By bisection, to an eighth. A fault that never ends is left as it is. */
     private void shortenFaults() {
         for (int index = 0; index < smallest.faults().size(); index++) {
             if (!smallest.faults().get(index).isForever()) {
-                shorten(index);
+                shortenFault(index);
             }
         }
     }
 
-    private void shorten(int index) {
+    private void shortenFault(int index) {
         long tooShort = 0;
         long longEnough = smallest.faults().get(index).durationNanos();
         while (longEnough - tooShort > Math.max(1, longEnough / 8) && !isExhausted()) {
-            long middle = rounded(tooShort + (longEnough - tooShort) / 2, tooShort, longEnough);
+            long middle = roundToMillis(tooShort + (longEnough - tooShort) / 2, tooShort, longEnough);
             List<Fault> shorter = new ArrayList<>(smallest.faults());
             shorter.set(index, shorter.get(index).lasting(middle));
-            if (shrinksTo(shorter)) {
+            if (tryShrinkTo(shorter)) {
                 longEnough = middle;
             } else {
                 tooShort = middle;
@@ -128,34 +128,34 @@ public final class Shrinking {
     }
 
     /** To a millisecond where there is one between the two, for the reader. */
-    private static long rounded(long nanos, long above, long below) {
+    private static long roundToMillis(long nanos, long lowerBound, long upperBound) {
         long rounded = nanos - nanos % 1_000_000;
-        return rounded > above && rounded < below ? rounded : nanos;
+        return rounded > lowerBound && rounded < upperBound ? rounded : nanos;
     }
 
-    private boolean shrinksTo(List<Fault> faults) {
+    private boolean tryShrinkTo(List<Fault> faults) {
         FaultPlan candidate = new FaultPlan(faults);
-        boolean hasShrunk = fails(candidate);
+        boolean hasShrunk = runAndCheckFails(candidate);
         if (hasShrunk) {
             smallest = candidate;
         }
         return hasShrunk;
     }
 
-    private boolean fails(FaultPlan candidate) {
-        Boolean known = tried.get(candidate);
-        if (known != null) {
-            return known;
+    private boolean runAndCheckFails(FaultPlan candidate) {
+        Boolean cached = failedByPlan.get(candidate);
+        if (cached != null) {
+            return cached;
         }
         if (isExhausted()) {
             return false;
         }
         boolean hasFailed = fails.test(candidate);
-        tried.put(candidate, hasFailed);
+        failedByPlan.put(candidate, hasFailed);
         return hasFailed;
     }
 
     private boolean isExhausted() {
-        return tried.size() >= mostTries;
+        return failedByPlan.size() >= maxTries;
     }
 }

@@ -18,7 +18,8 @@ public record Slowness(
     public Slowness {
         if (sliceNanos < 1 || costNanos < 0 || costNanos > sliceNanos) {
             throw new IllegalArgumentException(
-                    "sliceNanos must be at least 1 and hold costNanos, were " + sliceNanos + " and " + costNanos);
+                    "sliceNanos must be at least 1 and costNanos between 0 and sliceNanos, were " + sliceNanos + " and "
+                            + costNanos);
         }
         if (leastGapNanos < 0 || mostGapNanos < leastGapNanos || mostGapNanos >= 1L << 61) {
             throw new IllegalArgumentException(
@@ -35,8 +36,8 @@ public record Slowness(
     }
 
     /** The same with another gap between slices. */
-    public Slowness withGap(long least, long most) {
-        return new Slowness(sliceNanos, least, most, costNanos, inboxCapacity, order);
+    public Slowness withGap(long minGapNanos, long maxGapNanos) {
+        return new Slowness(sliceNanos, minGapNanos, maxGapNanos, costNanos, inboxCapacity, order);
     }
 
     /** The same with another order. */

@@ -63,7 +63,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void faults_of_one_direction_lie_on_top_of_those_of_all_whichever_began_first() {
+    void faults_on_one_direction_override_faults_on_all_links_in_any_order() {
         ActiveFaults.Handle here = begin("loss 0.5 n1>n2");
         begin("loss 0.1 all");
         begin("duplication 0.2 all");
@@ -80,7 +80,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void the_later_of_two_faults_holds_and_the_earlier_again_when_it_has_ended() {
+    void a_later_fault_overrides_an_earlier_one_until_it_ends() {
         begin("loss 0.5 all");
         ActiveFaults.Handle later = begin("loss 0.1 all");
 
@@ -90,7 +90,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void every_kind_of_fault_of_links_comes_on_top_of_what_is_usual() {
+    void every_kind_of_link_fault_applies_on_top_of_the_baseline() {
         LinkFaults usual = LinkFaults.quiet();
         ActiveFaults faults = new ActiveFaults(usual);
         begin(faults, "corruption 0.1 all");
@@ -106,7 +106,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void only_what_has_changed_since_it_was_last_told_is_told() {
+    void changes_reports_only_what_changed_since_the_last_call() {
         ActiveFaults.Handle cut = begin("cut n1>n2,n3");
         assertThat(active.changes(List.of("n1", "n2"))).containsOnlyKeys(THERE);
         assertThat(active.changes(List.of("n1", "n2"))).isEmpty();
@@ -138,20 +138,20 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void what_takes_no_time_cannot_begin_and_what_has_ended_cannot_end() {
+    void an_instantaneous_fault_cannot_begin_and_an_ended_fault_cannot_end_again() {
         assertThatThrownBy(() -> active.begin(new Effect.Restart("n1"), chance))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("a fault that lasts is wanted, was [restart n1]");
+                .hasMessage("effect must have a duration, was [restart n1]");
 
         ActiveFaults.Handle cut = begin("cut n1>n2");
         active.end(cut);
         assertThatThrownBy(() -> active.end(cut))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("[cut n1>n2] must be on, has ended");
+                .hasMessage("The fault [cut n1>n2] is not active");
     }
 
     @Test
-    void changes_add_up_to_the_states_and_all_is_clear_when_all_has_ended_in_any_order() {
+    void changes_add_up_to_the_states_and_all_links_clear_when_faults_end_in_any_order() {
         for (int seed = 0; seed < 300; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             ActiveFaults faults = new ActiveFaults();

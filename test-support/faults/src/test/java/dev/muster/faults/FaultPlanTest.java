@@ -49,14 +49,14 @@ class FaultPlanTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\n", "\r\n", "\r", " \n\n"})
-    void a_plan_is_read_however_an_editor_has_saved_it(String lineEnd) {
+    void parsing_tolerates_the_invisible_characters_that_editors_add(String lineEnd) {
         String text = "\uFEFF# a node\u00A0less" + lineEnd + "20s crash\u00A0n1 forever" + lineEnd;
 
         assertThat(FaultPlan.parse(text).print()).isEqualTo("20s crash n1 forever\n");
     }
 
     @Test
-    void a_plan_reads_what_it_prints() {
+    void a_printed_plan_parses_back_to_the_same_plan() {
         FaultPlan plan = FaultPlan.parse(EVERY_KIND);
 
         assertThat(plan.print()).isEqualTo(EVERY_KIND);
@@ -83,14 +83,14 @@ class FaultPlanTest {
                 "40s cut n2>n1 10s                 ; n2 n1",
                 "40s partition n2|n1 10s           ; n2 n1",
             })
-    void a_fault_tells_which_nodes_it_names(String line, String names) {
+    void an_effect_lists_the_nodes_it_names(String line, String names) {
         Fault fault = FaultPlan.parse(line).faults().get(0);
 
         assertThat(String.join(" ", fault.effect().names())).isEqualTo(names);
     }
 
     @Test
-    void every_kind_of_effect_tells_which_nodes_it_names() {
+    void every_kind_of_effect_lists_the_nodes_it_names() {
         List<Effect> effects =
                 FaultPlan.parse(EVERY_KIND).faults().stream().map(Fault::effect).toList();
 
@@ -105,17 +105,17 @@ class FaultPlanTest {
     }
 
     @Test
-    void a_plan_for_other_nodes_is_refused_with_the_fault_and_the_names() {
+    void a_plan_with_unknown_nodes_is_rejected_with_the_fault_and_the_names() {
         FaultPlan plan = FaultPlan.parse("1s pause n1 1s\n2s partition n1,n8|n2,n9 3s\n");
 
         assertThat(plan.requireNames(List.of("n1", "n2", "n8", "n9"))).isSameAs(plan);
         assertThatThrownBy(() -> plan.requireNames(List.of("n1", "n2")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("[2s partition n1,n8|n2,n9 3s]: there is no node [n8, n9], only [n1, n2]");
+                .hasMessage("[2s partition n1,n8|n2,n9 3s]: unknown nodes [n8, n9]; the known nodes are [n1, n2]");
     }
 
     @Test
-    void a_reset_is_about_each_pair_of_nodes_once() {
+    void a_reset_lists_each_pair_of_nodes_once() {
         Effect.Reset two = new Effect.Reset(new Links(List.of("n2", "n3"), List.of("n1", "n2")));
 
         assertThat(two.pairs(NAMES)).extracting(Direction::toString).containsExactly("n1>n2", "n1>n3", "n2>n3");
@@ -125,7 +125,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void options_may_be_left_out_and_comments_say_nothing() {
+    void options_may_be_omitted_and_comments_are_ignored() {
         FaultPlan plan = FaultPlan.parse("""
                 # slow
 
@@ -146,44 +146,44 @@ class FaultPlanTest {
             delimiter = ';',
             value = {
                 "12.5s                     ; the kind of fault is missing",
-                "12.5s pauze n3 8s         ; there is no fault [pauze]",
+                "12.5s pauze n3 8s         ; unknown kind of fault [pauze]",
                 "12.5s pause               ; the node's name is missing",
                 "12.5s pause n3            ; the duration is missing",
                 "12.5s pause n3 8          ; the duration must be a time like 12.5s, was [8]",
-                "12.5s pause n3 8s 9s      ; [9s] is one word too many",
-                "12.5s pause n3,n4 8s      ; 'one name is wanted, was [n3, n4]'",
-                "soon pause n3 8s          ; when it begins must be a time like 12.5s, was [soon]",
-                "0.1ns pause n3 8s         ; when it begins must be a time like 12.5s, was [0.1ns]",
+                "12.5s pause n3 8s 9s      ; unexpected extra word [9s]",
+                "12.5s pause n3,n4 8s      ; 'expected one name, was [n3, n4]'",
+                "soon pause n3 8s          ; the start time must be a time like 12.5s, was [soon]",
+                "0.1ns pause n3 8s         ; the start time must be a time like 12.5s, was [0.1ns]",
                 "1s cut n1-n2 8s           ; links must be like n1>n2 or all, was [n1-n2]",
-                "1s cut all 8s             ; a cut needs named links, was all",
-                "1s cut n1> 8s             ; names must not be empty nor hold = > |, was []",
+                "1s cut all 8s             ; a cut must name its links, was all",
+                "1s cut n1> 8s             ; names must not be empty or contain = > |, was []",
                 "1s cut n1>n1 8s           ; 'links must lead from one node to another, were [n1] and [n1]'",
                 "1s loss 0.1 n1>n1 8s      ; 'links must lead from one node to another, were [n1] and [n1]'",
-                "1s partition n1|n1 8s     ; a partition must cut a node from another",
-                "1s bridge n1|n1|n2 8s     ; a bridge must cut a node from another",
-                "1s ring n1,n2,n3 8s       ; a ring must cut a node from another",
-                "1s partial n1|n1 8s       ; a partial partition must cut a node from another",
-                "1s partition n1 8s        ; [n1] must have 2 sides apart by |, has 1",
+                "1s partition n1|n1 8s     ; a partition must cut at least one link",
+                "1s bridge n1|n1|n2 8s     ; a bridge must cut at least one link",
+                "1s ring n1,n2,n3 8s       ; a ring must cut at least one link",
+                "1s partial n1|n1 8s       ; a partial partition must cut at least one link",
+                "1s partition n1 8s        ; [n1] must have 2 sides separated by |, has 1",
                 "1s loss much all 8s       ; the probability must be a number, was [much]",
                 "1s loss 1.5 all 8s        ; loss must be at least 0 and below 1, was 1.5",
                 "1s delay 5ms all 8s       ; the delay must be like 1ms..20ms, was [5ms]",
                 "1s slow n1 inbox=4294967296 8s; inbox must be at most 2147483647, was 4294967296",
                 "1s slow n1 order=odd 8s   ; order must be by-time, messages-first or timers-first, was [odd]",
                 "1s bandwidth 1.5 all 8s   ; the bandwidth must be a whole number, was [1.5]",
-                "1s restart n1 8s          ; [8s] is one word too many",
+                "1s restart n1 8s          ; unexpected extra word [8s]",
                 "1s corruption 1 all 8s    ; corruption must be at least 0 and below 1, was 1.0",
                 "1s corruption all 8s      ; the probability must be a number, was [all]",
                 "1s reordering 2 all 8s    ; reordering must be at least 0 and below 1, was 2.0",
                 "1s reordering .2 by=5 all 8s  ; by must be a time like 12.5s, was [5]",
                 "1s reset n1 8s            ; links must be like n1>n2 or all, was [n1]",
-                "1s reset n1>n2 8s         ; [8s] is one word too many",
+                "1s reset n1>n2 8s         ; unexpected extra word [8s]",
                 "1s clock n1 1h 8s         ; the offset must be a time like +1h or -3h, was [1h]",
                 "1s clock n1 +1d 8s        ; the offset must be a time like 12.5s, was [1d]",
                 "1s clock n1 +-1h 8s       ; the offset must be a time like 12.5s, was [-1h]",
-                "1s clock n1,n2 +1h 8s     ; 'one name is wanted, was [n1, n2]'",
+                "1s clock n1,n2 +1h 8s     ; 'expected one name, was [n1, n2]'",
                 "1s disk-full 8s           ; the duration is missing",
-                "1s disk-full n1>n2 8s     ; 'names must not be empty nor hold = > |, was [n1>n2]'",
-                "1s disk_full all 8s       ; there is no fault [disk_full]",
+                "1s disk-full n1>n2 8s     ; 'names must not be empty or contain = > |, was [n1>n2]'",
+                "1s disk_full all 8s       ; unknown kind of fault [disk_full]",
             })
     void an_error_names_the_line_and_what_is_wrong(String line, String problem) {
         assertThatThrownBy(() -> FaultPlan.parse("1s pause n1 1s\n" + line + "\n"))
@@ -192,7 +192,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void random_plans_differ_read_what_they_print_and_end_in_time() {
+    void random_plans_differ_round_trip_through_text_and_end_in_time() {
         Set<FaultPlan> plans = new HashSet<>();
         Set<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
         for (int seed = 0; seed < 1_000; seed++) {
@@ -213,7 +213,7 @@ class FaultPlanTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4})
-    void random_plans_for_few_nodes_cut_nodes_from_each_other_too(int nodes) {
+    void random_cuts_in_small_clusters_always_cut_a_link(int nodes) {
         Set<FaultKind> cuts = EnumSet.of(FaultKind.CUT, FaultKind.PARTITION, FaultKind.BRIDGE, FaultKind.RING);
         Set<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
 
@@ -227,7 +227,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void a_seed_keeps_the_plan_it_had_before_there_were_more_kinds() {
+    void adding_fault_kinds_does_not_change_the_plan_of_a_seed() {
         Set<FaultKind> first = EnumSet.range(FaultKind.CRASH, FaultKind.JITTER);
         long hash = 0;
         for (int seed = 0; seed < 100; seed++) {
@@ -239,7 +239,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void each_seed_draws_its_own_subset_and_a_kind_less_leaves_the_others_as_they_were() {
+    void each_seed_selects_its_own_kinds_and_excluding_one_leaves_the_others_unchanged() {
         Set<FaultKind> few = EnumSet.of(FaultKind.LOSS, FaultKind.CRASH);
         TreeSet<Integer> kindsPerPlan = new TreeSet<>();
         for (int seed = 0; seed < 200; seed++) {

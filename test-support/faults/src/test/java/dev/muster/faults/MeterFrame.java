@@ -11,12 +11,12 @@ import java.util.zip.CRC32;
  * @param sentNanos {@link System#nanoTime} of the sender, which is the same clock in all processes of a Linux machine
  */
 record MeterFrame(long number, long sentNanos) {
-    static final int LEAST_BYTES = 20;
+    static final int MIN_BYTES = 20;
 
     byte[] encoded(int bytes) {
         ByteBuffer frame = ByteBuffer.allocate(bytes);
         frame.putInt(0).putLong(number).putLong(sentNanos);
-        for (int at = LEAST_BYTES; at < bytes; at++) {
+        for (int at = MIN_BYTES; at < bytes; at++) {
             frame.put((byte) (at + number));
         }
         return frame.putInt(0, checksumOf(frame.array(), bytes)).array();
@@ -24,7 +24,7 @@ record MeterFrame(long number, long sentNanos) {
 
     /** Empty if the checksum does not match. */
     static Optional<MeterFrame> decoded(byte[] frame, int length) {
-        if (length < LEAST_BYTES || ByteBuffer.wrap(frame).getInt() != checksumOf(frame, length)) {
+        if (length < MIN_BYTES || ByteBuffer.wrap(frame).getInt() != checksumOf(frame, length)) {
             return Optional.empty();
         }
         return Optional.of(new MeterFrame(

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
 
 /** A {@link Meter} in a place of a network. One thread asks. */
 public final class MeterProcess implements AutoCloseable {
-    private static final long MOST_SECONDS = 120;
+    private static final long MAX_SECONDS = 120;
 
     private final Process process;
     private final BufferedReader answers;
@@ -94,7 +94,7 @@ public final class MeterProcess implements AutoCloseable {
             }
         });
         try {
-            return line.get(MOST_SECONDS, TimeUnit.SECONDS);
+            return line.get(MAX_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException | ExecutionException | TimeoutException failed) {
             throw new AssertionError("a meter does not answer: " + errorText(), failed);
         }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class MeterTest {
     @Test
-    void a_meter_counts_copies_and_what_comes_late_or_broken() throws InterruptedException {
+    void a_meter_counts_duplicate_reordered_and_corrupt_messages() throws InterruptedException {
         MeterTally tally = new MeterTally();
         byte[] broken = new MeterFrame(3, 0).encoded(40);
         broken[30] ^= 1;
@@ -27,7 +27,7 @@ class MeterTest {
     }
 
     @Test
-    void figures_are_read_as_they_are_printed() {
+    void printed_figures_parse_back_unchanged() {
         MeterFigures figures = new MeterFigures(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
 
         assertThat(MeterFigures.parse(figures.toString())).isEqualTo(figures);

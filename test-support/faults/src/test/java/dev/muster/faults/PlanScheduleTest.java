@@ -16,7 +16,7 @@ class PlanScheduleTest {
     }
 
     @Test
-    void an_empty_plan_has_nothing_to_do() {
+    void an_empty_plan_has_no_steps() {
         PlanSchedule schedule = new PlanSchedule(FaultPlan.EMPTY);
 
         assertThat(schedule.nextNanos()).isEmpty();
@@ -24,7 +24,7 @@ class PlanScheduleTest {
     }
 
     @Test
-    void steps_come_by_time_and_at_one_instant_as_in_the_plan_each_once() {
+    void steps_are_returned_once_ordered_by_time_then_plan_position() {
         PlanSchedule schedule = new PlanSchedule(FaultPlan.parse("""
                 3s pause n1 1s
                 2s pause n2 1s
@@ -51,7 +51,7 @@ class PlanScheduleTest {
     }
 
     @Test
-    void late_or_early_each_fault_of_a_random_plan_begins_once_and_ends_after_that() {
+    void each_fault_of_a_random_plan_begins_once_before_it_ends_whenever_polled() {
         List<String> names = List.of("n1", "n2", "n3");
         for (int seed = 0; seed < 100; seed++) {
             FaultPlan plan = FaultPlan.random(seed, names, 60 * SECOND);

@@ -14,7 +14,7 @@ class ShrinkingTest {
     private static final long SECOND = 1_000 * MILLI;
 
     @Test
-    void the_faults_that_matter_are_all_that_is_left() {
+    void only_the_faults_that_cause_the_failure_remain() {
         for (int seed = 0; seed < 100; seed++) {
             FaultPlan plan = many(40);
             SplittableRandom random = new SplittableRandom(seed);
@@ -69,7 +69,7 @@ class ShrinkingTest {
     }
 
     @Test
-    void a_plan_that_does_not_fail_is_refused() {
+    void a_plan_that_does_not_fail_is_rejected() {
         FaultPlan plan = FaultPlan.parse("1s pause n1 30s");
 
         assertThatThrownBy(() -> Shrinking.of(plan, tried -> false, 10))

@@ -12,19 +12,19 @@ import java.util.ArrayDeque;
 public final class LogTail {
     private LogTail() {}
 
-    /** At most {@code lines} lines, joined; a file that cannot be read gives a line that says so. */
-    public static String of(Path log, int lines) {
+    /** At most {@code maxLines} lines, joined; a file that cannot be read gives a line that says so. */
+    public static String readLastLines(Path logFile, int maxLines) {
         ArrayDeque<String> tail = new ArrayDeque<>();
         try (BufferedReader reader =
-                new BufferedReader(new InputStreamReader(Files.newInputStream(log), StandardCharsets.UTF_8))) {
+                new BufferedReader(new InputStreamReader(Files.newInputStream(logFile), StandardCharsets.UTF_8))) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 tail.add(line);
-                if (tail.size() > lines) {
+                if (tail.size() > maxLines) {
                     tail.remove();
                 }
             }
         } catch (IOException failure) {
-            tail.add("(cannot read " + log + ": " + failure + ")");
+            tail.add("(cannot read " + logFile + ": " + failure + ")");
         }
         return String.join("\n", tail);
     }

@@ -7,11 +7,11 @@ import java.util.Arrays;
  * queue of objects spends its time on cache misses in comparisons.
  */
 final class EventHeap {
-    private static final int CHILDREN = 4;
+    private static final int ARITY = 4;
 
     private long[] times = new long[64];
-    private long[] orders = new long[64];
-    private Event[] events = new Event[64];
+    private long[] sequences = new long[64];
+    private ScheduledEvent[] events = new ScheduledEvent[64];
     private int size;
 
     boolean isEmpty() {
@@ -23,71 +23,71 @@ final class EventHeap {
         return times[0];
     }
 
-    void add(Event event) {
+    void add(ScheduledEvent event) {
         if (size == events.length) {
             times = Arrays.copyOf(times, 2 * size);
-            orders = Arrays.copyOf(orders, 2 * size);
+            sequences = Arrays.copyOf(sequences, 2 * size);
             events = Arrays.copyOf(events, 2 * size);
         }
-        rise(size++, event);
+        siftUp(size++, event);
     }
 
     /** Takes the next; only when there is one. */
-    Event remove() {
-        Event first = events[0];
-        Event last = events[--size];
+    ScheduledEvent remove() {
+        ScheduledEvent first = events[0];
+        ScheduledEvent last = events[--size];
         events[size] = null;
         if (size > 0) {
-            sink(last);
+            siftDown(last);
         }
         return first;
     }
 
-    private void rise(int from, Event event) {
-        int at = from;
-        while (at > 0) {
-            int parent = (at - 1) / CHILDREN;
-            if (!isBefore(event.atNanos, event.order, parent)) {
+    private void siftUp(int from, ScheduledEvent event) {
+        int index = from;
+        while (index > 0) {
+            int parent = (index - 1) / ARITY;
+            if (!isBefore(event.atNanos, event.sequence, parent)) {
                 break;
             }
-            move(parent, at);
-            at = parent;
+            move(parent, index);
+            index = parent;
         }
-        put(at, event);
+        put(index, event);
     }
 
-    private void sink(Event event) {
-        int at = 0;
-        for (int child = 1; child < size; child = CHILDREN * at + 1) {
-            int least = child;
-            int end = Math.min(child + CHILDREN, size);
+    private void siftDown(ScheduledEvent event) {
+        int index = 0;
+        for (int child = 1; child < size; child = ARITY * index + 1) {
+            int minChild = child;
+            int end = Math.min(child + ARITY, size);
             for (int other = child + 1; other < end; other++) {
-                if (isBefore(times[other], orders[other], least)) {
-                    least = other;
+                if (isBefore(times[other], sequences[other], minChild)) {
+                    minChild = other;
                 }
             }
-            if (isBefore(event.atNanos, event.order, least)) {
+            if (isBefore(event.atNanos, event.sequence, minChild)) {
                 break;
             }
-            move(least, at);
-            at = least;
+            move(minChild, index);
+            index = minChild;
         }
-        put(at, event);
+        put(index, event);
     }
 
-    private boolean isBefore(long time, long order, int at) {
-        return time != times[at] ? time < times[at] : order < orders[at];
+    private boolean isBefore(long timeNanos, long sequence, int index) {
+        return timeNanos != times[index] ? timeNanos < times[index] : sequence < sequences[index];
     }
 
     private void move(int from, int to) {
         times[to] = times[from];
-        orders[to] = orders[from];
+        sequences[to] = sequences[from];
         events[to] = events[from];
     }
 
-    private void put(int at, Event event) {
-        times[at] = event.atNanos;
-        orders[at] = event.order;
-        events[at] = event;
+    private void put(int index, ScheduledEvent event) {
+        times[index] = event.atNanos;
+        sequences[index] = event.sequence;
+        events[index] = event;
     }
 }

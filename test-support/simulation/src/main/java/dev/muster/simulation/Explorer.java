@@ -16,16 +16,16 @@ public final class Explorer<S> {
     /** What is explored. */
     public interface State<S> {
         /** What can happen next. Asked once for each state that is gone on from. */
-        List<S> steps();
+        List<S> enabledSteps();
 
         /** Lets it happen. */
-        void take(S step);
+        void apply(S step);
 
         /** One that changes by itself. */
         State<S> copy();
 
         /** Equal for states with the same future, but for their {@link #budget}. */
-        Digest.Value digest();
+        StateDigest.Value digest();
 
         /** How many disturbances are left. A state is gone on from again if it is reached with more. */
         default int budget() {
@@ -36,56 +36,57 @@ public final class Explorer<S> {
     /**
      * What came of it.
      *
-     * @param wrong what was broken first, or empty
+     * @param violation what was broken first, or empty
      * @param schedule what led there
      */
-    public record Result<S>(int states, String wrong, List<S> schedule) {}
+    public record Result<S>(int states, String violation, List<S> schedule) {}
 
-    private record Branch<S>(State<S> state, Iterator<S> untaken) {}
+    private record SearchFrame<S>(State<S> state, Iterator<S> remainingSteps) {}
 
-    private final Map<Digest.Value, Integer> budgets = new HashMap<>();
-    private final Deque<Branch<S>> path = new ArrayDeque<>();
+    private final Map<StateDigest.Value, Integer> visitedBudgets = new HashMap<>();
+    private final Deque<SearchFrame<S>> path = new ArrayDeque<>();
     private final Deque<S> schedule = new ArrayDeque<>();
 
     private Explorer() {}
 
     /** Explores all that follows from {@code start}, which it changes, but no more than so many states. */
-    public static <S> Result<S> explore(State<S> start, int mostStates) {
+    public static <S> Result<S> explore(State<S> start, int maxStates) {
         Explorer<S> explorer = new Explorer<>();
         try {
-            explorer.enter(start);
-            while (!explorer.path.isEmpty() && explorer.budgets.size() < mostStates) {
-                explorer.next();
+            explorer.pushIfUnvisited(start);
+            while (!explorer.path.isEmpty() && explorer.visitedBudgets.size() < maxStates) {
+                explorer.exploreNextStep();
             }
-            return new Result<>(explorer.budgets.size(), "", List.of());
-        } catch (RuntimeException | AssertionError wrong) {
-            return new Result<>(explorer.budgets.size(), String.valueOf(wrong), List.copyOf(explorer.schedule));
+            return new Result<>(explorer.visitedBudgets.size(), "", List.of());
+        } catch (RuntimeException | AssertionError violation) {
+            return new Result<>(
+                    explorer.visitedBudgets.size(), String.valueOf(violation), List.copyOf(explorer.schedule));
         }
     }
 
-    private void next() {
-        Branch<S> branch = path.getLast();
-        if (!branch.untaken().hasNext()) {
+    private void exploreNextStep() {
+        SearchFrame<S> frame = path.getLast();
+        if (!frame.remainingSteps().hasNext()) {
             path.removeLast();
             schedule.pollLast();
             return;
         }
-        S step = branch.untaken().next();
-        State<S> state = branch.untaken().hasNext() ? branch.state().copy() : branch.state();
+        S step = frame.remainingSteps().next();
+        State<S> state = frame.remainingSteps().hasNext() ? frame.state().copy() : frame.state();
         schedule.addLast(step);
-        state.take(step);
-        if (!enter(state)) {
+        state.apply(step);
+        if (!pushIfUnvisited(state)) {
             schedule.removeLast();
         }
     }
 
-    private boolean enter(State<S> state) {
-        Digest.Value digest = state.digest();
-        if (budgets.getOrDefault(digest, -1) >= state.budget()) {
+    private boolean pushIfUnvisited(State<S> state) {
+        StateDigest.Value digest = state.digest();
+        if (visitedBudgets.getOrDefault(digest, -1) >= state.budget()) {
             return false;
         }
-        budgets.put(digest, state.budget());
-        path.addLast(new Branch<>(state, state.steps().iterator()));
+        visitedBudgets.put(digest, state.budget());
+        path.addLast(new SearchFrame<>(state, state.enabledSteps().iterator()));
         return true;
     }
 }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * what happens to its messages and its timers from streams of its own, and each purpose has its own stream
  * ({@link #random}), so that a draw more in one place does not shift the others.
  *
- * <p>LinkFaults apply to all links ({@link #faults(LinkFaults)}) or to one direction between two hosts ({@link #faults(String,
- * String, LinkFaults)}). A {@link Cut} is looked at when a message would arrive. A node may be paused, slow, both, or
+ * <p>LinkFaults apply to all links ({@link #setFaults(LinkFaults)}) or to one direction between two hosts ({@link #setFaults(String,
+ * String, LinkFaults)}). A {@link NetworkCut} is looked at when a message would arrive. A node may be paused, slow, both, or
  * crashed.
  *
  * <p>Not thread safe.
@@ -39,18 +39,18 @@ public final class VirtualNetwork<M> {
         void receive(String from, M message);
     }
 
-    private final @Nullable ToIntFunction<M> sizer;
+    private final @Nullable ToIntFunction<M> messageSizer;
     private final long purposeSeed;
-    private final Agenda agenda = new Agenda();
-    private final Wire<M> wire = new Wire<>(this);
-    private final Hosts<M> hosts;
-    private final Map<Drop, Long> drops = new EnumMap<>(Drop.class);
+    private final VirtualEventQueue eventQueue = new VirtualEventQueue();
+    private final LinkSimulator<M> linkSimulator = new LinkSimulator<>(this);
+    private final HostRegistry<M> hosts;
+    private final Map<MessageDropReason, Long> drops = new EnumMap<>(MessageDropReason.class);
     private @Nullable Runnable afterEach;
-    private long mostLatenessNanos;
+    private long maxTimerJitterNanos;
     private long nowNanos;
     private long traceHash = 0xCBF29CE484222325L;
-    private long handled;
-    private long delivered;
+    private long handledCount;
+    private long deliveredCount;
     private long bytesDelivered;
 
     /** An empty network at time 0, for messages whose size does not matter. */
@@ -58,34 +58,34 @@ public final class VirtualNetwork<M> {
         this(new SplittableRandom(seed), null);
     }
 
-    /** An empty network at time 0; {@code sizer} gives the bytes of a message. */
-    public VirtualNetwork(long seed, ToIntFunction<M> sizer) {
-        this(new SplittableRandom(seed), sizer);
+    /** An empty network at time 0; {@code messageSizer} gives the bytes of a message. */
+    public VirtualNetwork(long seed, ToIntFunction<M> messageSizer) {
+        this(new SplittableRandom(seed), messageSizer);
     }
 
-    private VirtualNetwork(SplittableRandom root, @Nullable ToIntFunction<M> sizer) {
-        this.sizer = sizer;
+    private VirtualNetwork(SplittableRandom root, @Nullable ToIntFunction<M> messageSizer) {
+        this.messageSizer = messageSizer;
         this.purposeSeed = root.split().nextLong();
-        this.hosts = new Hosts<>(root.split().nextLong(), root.split().nextLong());
+        this.hosts = new HostRegistry<>(root.split().nextLong(), root.split().nextLong());
     }
 
     // ---- nodes
 
     /** Adds {@code name}, or restarts it: timers and messages for its earlier run are gone, and so are pause and slowness. */
     public void start(String name, Receiver<M> receiver) {
-        Host<M> host = hosts.get(name);
-        end(host);
-        host.life = new Life<>(this, host, receiver);
+        VirtualHost<M> host = hosts.getOrCreate(name);
+        terminateProcess(host);
+        host.process = new VirtualProcess<>(this, host, receiver);
     }
 
     /** Ends {@code name} without a word: its timers stop, what is on the way to it is lost. */
     public void crash(String name) {
-        end(hosts.get(name));
+        terminateProcess(hosts.getOrCreate(name));
     }
 
     /** Holds {@code name} up until {@link #resume}, in both modes at once when asked twice. */
     public void pause(String name, PauseMode mode) {
-        hosts.life(name).pause(mode);
+        hosts.requireProcess(name).pause(mode);
     }
 
     /**
@@ -93,8 +93,8 @@ public final class VirtualNetwork<M> {
      * stops it, timers and all, until {@link #resume}. Then that send leaves, the late timers fire, and what arrived is
      * handled. It is what the anomaly of the Lifeguard paper (section V) does to a program whose loops wait for their sends.
      */
-    public void jam(String name) {
-        hosts.life(name).jam();
+    public void blockOnNextSend(String name) {
+        hosts.requireProcess(name).blockOnNextSend();
     }
 
     /** Ends every pause of {@code name}; what was held and what is late happens at this instant, in order. */
@@ -105,160 +105,160 @@ public final class VirtualNetwork<M> {
 
     /** Ends one mode of pause of {@code name}, if it runs and is so paused. */
     void resume(String name, PauseMode mode) {
-        Life<M> life = hosts.findLife(name);
-        if (life != null) {
-            life.resume(mode);
+        VirtualProcess<M> process = hosts.findProcess(name);
+        if (process != null) {
+            process.resume(mode);
         }
     }
 
     /** Lets {@code name} run only in slices from now on. */
-    public void slow(String name, Slowness slowness) {
-        hosts.life(name).slow(slowness);
+    public void slowDown(String name, Slowness slowness) {
+        hosts.requireProcess(name).enableTimeSlicing(slowness);
     }
 
     /** Lets {@code name} run normally again; what waits happens at this instant, messages first. */
-    public void unslow(String name) {
-        Life<M> life = hosts.findLife(name);
-        if (life != null) {
-            life.unslow();
+    public void restoreSpeed(String name) {
+        VirtualProcess<M> process = hosts.findProcess(name);
+        if (process != null) {
+            process.disableTimeSlicing();
         }
     }
 
     /** Whether a node runs at {@code name}, paused or not. */
     public boolean isRunning(String name) {
-        return hosts.findLife(name) != null;
+        return hosts.findProcess(name) != null;
     }
 
     /** Whether the node at {@code name} is paused in any mode. */
     public boolean isPaused(String name) {
-        Life<M> life = hosts.findLife(name);
-        return life != null && life.isPaused();
+        VirtualProcess<M> process = hosts.findProcess(name);
+        return process != null && process.isPaused();
     }
 
     /** The nodes that run now, sorted. */
-    public List<String> running() {
-        return hosts.running();
+    public List<String> runningNodes() {
+        return hosts.runningHostNames();
     }
 
     // ---- links
 
     /** What happens to messages sent from now on, on every link without faults of its own. */
-    public void faults(LinkFaults next) {
-        wire.faults(checked(next));
+    public void setFaults(LinkFaults linkFaults) {
+        linkSimulator.setFaults(requireSizerIfLimited(linkFaults));
     }
 
     /** What happens now on every link without faults of its own. */
     public LinkFaults faults() {
-        return wire.faults();
+        return linkSimulator.faults();
     }
 
     /** What happens to messages sent from now on from {@code from} to {@code to}, instead of what happens to all. */
-    public void faults(String from, String to, LinkFaults next) {
-        wire.faults(hosts.get(from), hosts.get(to), checked(next));
+    public void setFaults(String from, String to, LinkFaults linkFaults) {
+        linkSimulator.setFaults(hosts.getOrCreate(from), hosts.getOrCreate(to), requireSizerIfLimited(linkFaults));
     }
 
-    /** Takes back {@link #faults(String, String, LinkFaults)}. */
+    /** Takes back {@link #setFaults(String, String, LinkFaults)}. */
     public void clearFaults(String from, String to) {
-        wire.faults(hosts.get(from), hosts.get(to), null);
+        linkSimulator.setFaults(hosts.getOrCreate(from), hosts.getOrCreate(to), null);
     }
 
     /** Drops everything from {@code from} to {@code to}, this direction only, also what is already on the way. */
-    public Cut cut(String from, String to) {
+    public NetworkCut cut(String from, String to) {
         return cut(List.of(from), List.of(to));
     }
 
     /** Drops everything from each of {@code from} to each of {@code to}, this direction only. */
-    public Cut cut(Collection<String> from, Collection<String> to) {
-        Cut cut = new Cut();
-        cut.add(hosts.get(from), hosts.get(to));
+    public NetworkCut cut(Collection<String> from, Collection<String> to) {
+        NetworkCut cut = new NetworkCut();
+        cut.add(hosts.getOrCreate(from), hosts.getOrCreate(to));
         return cut;
     }
 
     /** Cuts every link between the two sides, both ways; hosts on neither side reach both. */
-    public Cut partition(Collection<String> left, Collection<String> right) {
-        Cut cut = cut(left, right);
-        cut.add(hosts.get(right), hosts.get(left));
+    public NetworkCut partition(Collection<String> left, Collection<String> right) {
+        NetworkCut cut = cut(left, right);
+        cut.add(hosts.getOrCreate(right), hosts.getOrCreate(left));
         return cut;
     }
 
     /** Makes the cut of a plan; what is left open is drawn from the seed, these directions and now. */
-    public Cut cut(Effect.Cutting effect) {
+    public NetworkCut cut(Effect.Cutting effect) {
         return cut(effect.directions(random(effect + " at " + nowNanos)));
     }
 
     /** Drops everything in these directions. */
-    Cut cut(SortedSet<Direction> directions) {
-        Cut cut = new Cut();
-        for (Direction each : directions) {
-            cut.add(hosts.get(List.of(each.from())), hosts.get(List.of(each.to())));
+    NetworkCut cut(SortedSet<Direction> directions) {
+        NetworkCut cut = new NetworkCut();
+        for (Direction direction : directions) {
+            cut.add(hosts.getOrCreate(List.of(direction.from())), hosts.getOrCreate(List.of(direction.to())));
         }
         return cut;
     }
 
     /** Mends one cut; a direction that another cut covers stays cut. */
-    public void heal(Cut cut) {
+    public void heal(NetworkCut cut) {
         cut.heal();
     }
 
     /** Mends every cut. */
     public void heal() {
-        hosts.healAll();
+        hosts.removeAllCuts();
     }
 
     /** Whether nothing gets from {@code from} to {@code to}, by whichever cut. */
     public boolean isCut(String from, String to) {
-        return hosts.get(from).isCutFrom(hosts.get(to));
+        return hosts.getOrCreate(from).isCutTo(hosts.getOrCreate(to));
     }
 
     /** Sends; the message may be lost, doubled and overtaken. What a node that is gone sends is dropped. */
     public void send(String from, String to, M message) {
-        Life<M> sender = hosts.get(from).life;
+        VirtualProcess<M> sender = hosts.getOrCreate(from).process;
         if (sender == null) {
-            dropped(Drop.NO_NODE);
+            recordDrop(MessageDropReason.NO_NODE);
         } else {
-            sender.send(hosts.get(to), message);
+            sender.send(hosts.getOrCreate(to), message);
         }
     }
 
     // ---- time
 
     /** Every timer set from now on fires late by up to this much; 0 by default. */
-    public void timerJitter(long mostNanos) {
-        requireNotNegative("mostNanos", mostNanos);
-        this.mostLatenessNanos = mostNanos;
+    public void setTimerJitter(long maxJitterNanos) {
+        requireNotNegative("maxJitterNanos", maxJitterNanos);
+        this.maxTimerJitterNanos = maxJitterNanos;
     }
 
-    /** The bound that {@link #timerJitter(long)} set. */
-    public long timerJitter() {
-        return mostLatenessNanos;
+    /** The bound that {@link #timerJitterNanos(long)} set. */
+    public long timerJitterNanos() {
+        return maxTimerJitterNanos;
     }
 
     /** Runs {@code action} at {@code name} after {@code delayNanos}, unless that run of the node has ended by then. */
-    public Timer after(String name, long delayNanos, Runnable action) {
+    public VirtualTimer scheduleTimer(String name, long delayNanos, Runnable action) {
         requireNotNegative("delayNanos", delayNanos);
-        Life<M> life = hosts.life(name);
-        LifeTimer<M> timer = new LifeTimer<>(life, action, 0);
-        life.schedule(delayNanos, timer);
+        VirtualProcess<M> process = hosts.requireProcess(name);
+        ProcessTimer<M> timer = new ProcessTimer<>(process, action, 0);
+        process.schedule(delayNanos, timer);
         return timer;
     }
 
     /** Runs {@code action} every {@code periodNanos}, first after a random part of it, until that run of {@code name} ends. */
-    public Timer every(String name, long periodNanos, LongConsumer action) {
+    public VirtualTimer schedulePeriodicTimer(String name, long periodNanos, LongConsumer action) {
         requireNotNegative("periodNanos - 1", periodNanos - 1);
-        Life<M> life = hosts.life(name);
-        LifeTimer<M> timer = new LifeTimer<>(life, () -> action.accept(nowNanos), periodNanos);
-        life.schedule(1 + Chance.below(life.host.timingBits(), periodNanos), timer);
+        VirtualProcess<M> process = hosts.requireProcess(name);
+        ProcessTimer<M> timer = new ProcessTimer<>(process, () -> action.accept(nowNanos), periodNanos);
+        process.schedule(1 + Chance.below(process.host.nextTimingRandom(), periodNanos), timer);
         return timer;
     }
 
     /** Runs {@code action} at {@code atNanos}, or now if that is past, whatever the nodes do: for workload and faults. */
-    public void at(long atNanos, Runnable action) {
-        agenda.add(Math.max(atNanos, nowNanos), new Event() {
+    public void scheduleAt(long atNanos, Runnable action) {
+        eventQueue.add(Math.max(atNanos, nowNanos), new ScheduledEvent() {
             @Override
-            void happen() {
-                trace(0, order);
+            void fire() {
+                addToTrace(0, sequence);
                 action.run();
-                told();
+                runAfterEachCheck();
             }
         });
     }
@@ -270,10 +270,10 @@ public final class VirtualNetwork<M> {
 
     /** Lets everything happen that is due up to {@code untilNanos}, and moves the clock there. */
     public void runUntil(long untilNanos) {
-        while (!agenda.isEmpty() && agenda.nextNanos() <= untilNanos) {
-            Event next = agenda.remove();
+        while (!eventQueue.isEmpty() && eventQueue.nextNanos() <= untilNanos) {
+            ScheduledEvent next = eventQueue.remove();
             nowNanos = next.atNanos;
-            next.happen();
+            next.fire();
         }
         nowNanos = Math.max(nowNanos, untilNanos);
     }
@@ -296,13 +296,13 @@ public final class VirtualNetwork<M> {
     }
 
     /** How many messages were handled and timers fired. */
-    public long handled() {
-        return handled;
+    public long handledCount() {
+        return handledCount;
     }
 
     /** How many messages were handled by their addressee. */
-    public long delivered() {
-        return delivered;
+    public long deliveredCount() {
+        return deliveredCount;
     }
 
     /** The bytes of those; 0 without a sizer. */
@@ -311,8 +311,8 @@ public final class VirtualNetwork<M> {
     }
 
     /** How many messages did not arrive for this reason. */
-    public long count(Drop drop) {
-        return drops.getOrDefault(drop, 0L);
+    public long dropCount(MessageDropReason reason) {
+        return drops.getOrDefault(reason, 0L);
     }
 
     /** A hash over all that happened, with the content of messages that are bytes; equal for two runs of one seed. */
@@ -322,60 +322,61 @@ public final class VirtualNetwork<M> {
 
     // ---- for the parts
 
-    Agenda agenda() {
-        return agenda;
+    VirtualEventQueue eventQueue() {
+        return eventQueue;
     }
 
-    Wire<M> wire() {
-        return wire;
+    LinkSimulator<M> linkSimulator() {
+        return linkSimulator;
     }
 
-    long lateness(Host<M> host) {
-        return mostLatenessNanos == 0 ? 0 : Chance.below(host.timingBits(), mostLatenessNanos + 1);
+    long randomTimerJitterNanos(VirtualHost<M> host) {
+        return maxTimerJitterNanos == 0 ? 0 : Chance.below(host.nextTimingRandom(), maxTimerJitterNanos + 1);
     }
 
     long sizeOf(M message) {
-        return sizer == null ? 0 : sizer.applyAsInt(message);
+        return messageSizer == null ? 0 : messageSizer.applyAsInt(message);
     }
 
-    void handle(Job<M> job) {
-        trace(job.life.host.nameHash, job.order);
-        traceHash = Chance.hashed(traceHash, job.content());
-        handled++;
-        job.perform();
-        told();
+    void handle(ProcessTask<M> task) {
+        addToTrace(task.process.host.nameHash, task.sequence);
+        traceHash = Chance.hashed(traceHash, task.contentHash());
+        handledCount++;
+        task.execute();
+        runAfterEachCheck();
     }
 
-    void delivered(M message) {
-        delivered++;
+    void recordDelivery(M message) {
+        deliveredCount++;
         bytesDelivered += sizeOf(message);
     }
 
-    void dropped(Drop drop) {
-        drops.merge(drop, 1L, Long::sum);
+    void recordDrop(MessageDropReason reason) {
+        drops.merge(reason, 1L, Long::sum);
     }
 
-    private void told() {
+    private void runAfterEachCheck() {
         if (afterEach != null) {
             afterEach.run();
         }
     }
 
-    private void trace(long host, long order) {
-        traceHash = Chance.hashed(Chance.hashed(Chance.hashed(traceHash, nowNanos), order), host);
+    private void addToTrace(long hostHash, long sequence) {
+        traceHash = Chance.hashed(Chance.hashed(Chance.hashed(traceHash, nowNanos), sequence), hostHash);
     }
 
-    private LinkFaults checked(LinkFaults faults) {
-        if (sizer == null && faults.bandwidth().isLimited()) {
-            throw new IllegalStateException("a bandwidth needs a network that knows the size of messages");
+    private LinkFaults requireSizerIfLimited(LinkFaults faults) {
+        if (messageSizer == null && faults.bandwidth().isLimited()) {
+            throw new IllegalStateException(
+                    "A bandwidth limit requires a network that was created with a message sizer");
         }
         return faults;
     }
 
-    private void end(Host<M> host) {
-        if (host.life != null) {
-            host.life.die();
-            host.life = null;
+    private void terminateProcess(VirtualHost<M> host) {
+        if (host.process != null) {
+            host.process.terminate();
+            host.process = null;
         }
     }
 

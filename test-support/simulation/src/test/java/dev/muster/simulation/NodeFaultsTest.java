@@ -22,15 +22,15 @@ class NodeFaultsTest {
 
     @BeforeEach
     void startTwo() {
-        network.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, MILLI)));
+        network.setFaults(LinkFaults.quiet().withDelay(Delay.between(MILLI, MILLI)));
         network.start("a", (from, message) -> note("a got " + message));
         network.start("b", (from, message) -> note("b got " + message));
     }
 
     @Test
-    void a_restarted_node_gets_neither_the_messages_nor_the_timers_of_its_earlier_run() {
-        Timer timer = network.after("b", MILLI / 1000, () -> note("timer"));
-        Timer repeated = network.every("b", MILLI, now -> note("repeated"));
+    void a_restarted_node_gets_neither_the_messages_nor_the_timers_of_its_previous_process() {
+        VirtualTimer timer = network.scheduleTimer("b", MILLI / 1000, () -> note("timer"));
+        VirtualTimer repeated = network.schedulePeriodicTimer("b", MILLI, now -> note("repeated"));
         network.send("a", "b", "to the old b");
 
         network.crash("b");
@@ -44,10 +44,10 @@ class NodeFaultsTest {
     }
 
     @Test
-    void a_cancelled_timer_does_not_fire_and_a_repeated_one_not_again() {
-        Timer once = network.after("a", MILLI, () -> note("never"));
-        Timer[] repeated = new Timer[1];
-        repeated[0] = network.every("a", MILLI, now -> {
+    void a_canceled_timer_does_not_fire_again() {
+        VirtualTimer once = network.scheduleTimer("a", MILLI, () -> note("never"));
+        VirtualTimer[] repeated = new VirtualTimer[1];
+        repeated[0] = network.schedulePeriodicTimer("a", MILLI, now -> {
             log.add("fired");
             repeated[0].cancel();
         });
@@ -61,7 +61,7 @@ class NodeFaultsTest {
     @Test
     void a_repeated_timer_keeps_its_period() {
         List<Long> fired = new ArrayList<>();
-        network.every("a", 10 * MILLI, fired::add);
+        network.schedulePeriodicTimer("a", 10 * MILLI, fired::add);
 
         network.runFor(100 * MILLI);
 
@@ -72,11 +72,12 @@ class NodeFaultsTest {
 
     @Test
     void time_does_not_run_backwards() {
-        assertThatThrownBy(() -> network.after("a", -1, () -> {})).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> network.every("a", 0, now -> {})).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> network.scheduleTimer("a", -1, () -> {})).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> network.schedulePeriodicTimer("a", 0, now -> {}))
+                .isInstanceOf(IllegalArgumentException.class);
 
         network.runUntil(SECOND);
-        network.at(MILLI, () -> note("late"));
+        network.scheduleAt(MILLI, () -> note("late"));
         network.runUntil(MILLI);
         network.runFor(0);
 
@@ -87,11 +88,11 @@ class NodeFaultsTest {
     @Test
     void a_stopped_node_handles_the_waiting_messages_first_and_then_the_late_timers() {
         network.pause("b", PauseMode.STOP);
-        network.after("b", 2 * MILLI, () -> note("early timer"));
-        network.after("b", 5 * MILLI, () -> note("late timer"));
-        network.after("b", 30 * MILLI, () -> note("timer in time"));
-        network.at(3 * MILLI, () -> network.send("a", "b", "first"));
-        network.at(6 * MILLI, () -> network.send("a", "b", "second"));
+        network.scheduleTimer("b", 2 * MILLI, () -> note("early timer"));
+        network.scheduleTimer("b", 5 * MILLI, () -> note("late timer"));
+        network.scheduleTimer("b", 30 * MILLI, () -> note("timer in time"));
+        network.scheduleAt(3 * MILLI, () -> network.send("a", "b", "first"));
+        network.scheduleAt(6 * MILLI, () -> network.send("a", "b", "second"));
 
         network.runUntil(20 * MILLI);
         assertThat(log).isEmpty();
@@ -105,15 +106,15 @@ class NodeFaultsTest {
     }
 
     @Test
-    void a_blocked_node_runs_its_timers_but_holds_what_it_sends_and_gets_in_order() {
+    void a_blocked_node_runs_its_timers_but_holds_back_its_messages_in_order() {
         network.pause("b", PauseMode.BLOCK);
-        network.after("b", 2 * MILLI, () -> {
+        network.scheduleTimer("b", 2 * MILLI, () -> {
             note("timer");
             network.send("b", "a", "one");
             network.send("b", "a", "two");
         });
-        network.at(3 * MILLI, () -> network.send("a", "b", "first"));
-        network.at(6 * MILLI, () -> network.send("a", "b", "second"));
+        network.scheduleAt(3 * MILLI, () -> network.send("a", "b", "first"));
+        network.scheduleAt(6 * MILLI, () -> network.send("a", "b", "second"));
 
         network.runUntil(20 * MILLI);
         assertThat(log).containsExactly("2 timer");
@@ -124,7 +125,7 @@ class NodeFaultsTest {
     }
 
     @Test
-    void a_node_that_is_stopped_and_blocked_goes_on_when_both_have_ended() {
+    void a_stopped_and_blocked_node_resumes_when_both_pauses_have_ended() {
         network.pause("b", PauseMode.BLOCK);
         network.send("a", "b", "held");
         network.runFor(5 * MILLI);
@@ -140,7 +141,7 @@ class NodeFaultsTest {
     }
 
     @Test
-    void a_pause_ends_with_the_run_and_its_queues_are_gone() {
+    void a_restart_ends_a_pause_and_discards_its_queues() {
         network.pause("b", PauseMode.STOP);
         network.send("a", "b", "queued");
         network.runFor(5 * MILLI);
@@ -155,23 +156,23 @@ class NodeFaultsTest {
     }
 
     @Test
-    void what_a_paused_node_cannot_queue_is_dropped() {
+    void a_paused_node_drops_messages_when_its_queue_is_full() {
         network.pause("b", PauseMode.STOP);
 
-        for (int message = 0; message < Life.PAUSED_CAPACITY + 7; message++) {
+        for (int message = 0; message < VirtualProcess.PAUSED_QUEUE_CAPACITY + 7; message++) {
             network.send("a", "b", "flood");
         }
         network.runFor(SECOND);
         network.resume("b");
         network.runFor(SECOND);
 
-        assertThat(log).hasSize(Life.PAUSED_CAPACITY);
-        assertThat(network.count(Drop.INBOX_FULL)).isEqualTo(7);
+        assertThat(log).hasSize(VirtualProcess.PAUSED_QUEUE_CAPACITY);
+        assertThat(network.dropCount(MessageDropReason.INBOX_FULL)).isEqualTo(7);
     }
 
     @Test
     void a_slow_node_handles_what_fits_into_its_slices() {
-        network.slow("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 2 * MILLI, 10_000, DrainOrder.BY_TIME));
+        network.slowDown("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 2 * MILLI, 10_000, DrainOrder.BY_TIME));
 
         for (int message = 0; message < 1_000; message++) {
             network.send("a", "b", "work");
@@ -192,12 +193,12 @@ class NodeFaultsTest {
     }
 
     @Test
-    void an_idle_slow_node_answers_at_once_within_a_slice() {
-        network.slow("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 2 * MILLI, 10, DrainOrder.BY_TIME));
+    void an_idle_slow_node_replies_immediately_within_a_slice() {
+        network.slowDown("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 2 * MILLI, 10, DrainOrder.BY_TIME));
 
-        network.at(94 * MILLI, () -> network.send("a", "b", "in the slice"));
-        network.at(95 * MILLI, () -> network.send("a", "b", "while busy"));
-        network.at(99 * MILLI, () -> network.send("a", "b", "too late"));
+        network.scheduleAt(94 * MILLI, () -> network.send("a", "b", "in the slice"));
+        network.scheduleAt(95 * MILLI, () -> network.send("a", "b", "while busy"));
+        network.scheduleAt(99 * MILLI, () -> network.send("a", "b", "too late"));
         network.runUntil(SECOND);
 
         assertThat(log).containsExactly("95 b got in the slice", "97 b got while busy", "190 b got too late");
@@ -206,8 +207,8 @@ class NodeFaultsTest {
     @Test
     void gaps_between_slices_are_drawn_between_their_bounds() {
         List<Long> fired = new ArrayList<>();
-        network.slow("b", new Slowness(MILLI, 20 * MILLI, 60 * MILLI, MILLI, 10, DrainOrder.BY_TIME));
-        network.every("b", MILLI, fired::add);
+        network.slowDown("b", new Slowness(MILLI, 20 * MILLI, 60 * MILLI, MILLI, 10, DrainOrder.BY_TIME));
+        network.schedulePeriodicTimer("b", MILLI, fired::add);
 
         network.runUntil(10 * SECOND);
 
@@ -221,7 +222,7 @@ class NodeFaultsTest {
 
     @Test
     void a_full_inbox_drops_the_latest() {
-        network.slow("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 0, 3, DrainOrder.BY_TIME));
+        network.slowDown("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 0, 3, DrainOrder.BY_TIME));
 
         for (int message = 0; message < 5; message++) {
             network.send("a", "b", "" + message);
@@ -229,21 +230,21 @@ class NodeFaultsTest {
         network.runUntil(SECOND);
 
         assertThat(log).containsExactly("90 b got 0", "90 b got 1", "90 b got 2");
-        assertThat(network.count(Drop.INBOX_FULL)).isEqualTo(2);
+        assertThat(network.dropCount(MessageDropReason.INBOX_FULL)).isEqualTo(2);
     }
 
     @Test
-    void a_jammed_node_stands_still_at_its_first_send_and_goes_on_with_its_timers_before_what_arrived() {
+    void a_node_blocked_on_send_stalls_at_its_first_send_and_resumes_with_timers_first() {
         log.clear();
-        network.jam("b");
+        network.blockOnNextSend("b");
         network.send("a", "b", "early");
-        network.after("b", 10 * MILLI, () -> note("silent timer"));
-        network.after("b", 20 * MILLI, () -> {
+        network.scheduleTimer("b", 10 * MILLI, () -> note("silent timer"));
+        network.scheduleTimer("b", 20 * MILLI, () -> {
             note("sending timer");
             network.send("b", "a", "held");
         });
-        network.after("b", 30 * MILLI, () -> note("late timer"));
-        network.at(100 * MILLI, () -> network.resume("b"));
+        network.scheduleTimer("b", 30 * MILLI, () -> note("late timer"));
+        network.scheduleAt(100 * MILLI, () -> network.resume("b"));
         network.runUntil(200 * MILLI);
 
         assertThat(log.subList(0, 2)).containsExactly("10 silent timer", "20 sending timer");
@@ -253,31 +254,31 @@ class NodeFaultsTest {
     }
 
     @Test
-    void timers_of_a_slow_node_wait_behind_all_messages_or_in_order_of_time_or_overtake_them() {
+    void a_slow_node_orders_timers_and_messages_by_its_drain_order() {
         assertThat(drained(DrainOrder.MESSAGES_FIRST)).containsExactly("90 b got early", "92 b got late", "94 timer");
         assertThat(drained(DrainOrder.BY_TIME)).containsExactly("190 b got early", "192 timer", "194 b got late");
         assertThat(drained(DrainOrder.TIMERS_FIRST)).containsExactly("290 timer", "292 b got early", "294 b got late");
     }
 
     @Test
-    void the_rest_of_the_network_is_not_slow() {
-        network.slow("b", Slowness.starved());
+    void a_slow_node_does_not_slow_down_other_nodes() {
+        network.slowDown("b", Slowness.starved());
 
         network.send("b", "a", "from the slow");
-        network.after("a", MILLI, () -> note("timer of a"));
+        network.scheduleTimer("a", MILLI, () -> note("timer of a"));
         network.runFor(10 * MILLI);
 
         assertThat(log).containsExactlyInAnyOrder("1 a got from the slow", "1 timer of a");
     }
 
     @Test
-    void a_node_that_is_slow_no_longer_handles_at_once_what_waits() {
-        network.slow("b", Slowness.starved());
+    void a_node_handles_its_queue_immediately_when_its_speed_is_restored() {
+        network.slowDown("b", Slowness.starved());
         network.send("a", "b", "waiting");
-        network.after("b", 2 * MILLI, () -> note("timer"));
+        network.scheduleTimer("b", 2 * MILLI, () -> note("timer"));
         network.runFor(10 * MILLI);
 
-        network.unslow("b");
+        network.restoreSpeed("b");
         network.send("a", "b", "fresh");
         network.runFor(5 * MILLI);
 
@@ -286,7 +287,7 @@ class NodeFaultsTest {
 
     @Test
     void a_slow_node_that_is_stopped_does_nothing_in_its_slices() {
-        network.slow("b", new Slowness(10 * MILLI, 10 * MILLI, 10 * MILLI, MILLI, 10, DrainOrder.BY_TIME));
+        network.slowDown("b", new Slowness(10 * MILLI, 10 * MILLI, 10 * MILLI, MILLI, 10, DrainOrder.BY_TIME));
         network.pause("b", PauseMode.STOP);
         network.send("a", "b", "waiting");
         network.runUntil(95 * MILLI);
@@ -302,10 +303,10 @@ class NodeFaultsTest {
     private List<String> drained(DrainOrder order) {
         log.clear();
         long start = network.nowNanos();
-        network.slow("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 2 * MILLI, 10, order));
+        network.slowDown("b", new Slowness(10 * MILLI, 90 * MILLI, 90 * MILLI, 2 * MILLI, 10, order));
         network.send("a", "b", "early");
-        network.after("b", 5 * MILLI, () -> note("timer"));
-        network.at(start + 10 * MILLI, () -> network.send("a", "b", "late"));
+        network.scheduleTimer("b", 5 * MILLI, () -> note("timer"));
+        network.scheduleAt(start + 10 * MILLI, () -> network.send("a", "b", "late"));
         network.runUntil(start + 100 * MILLI);
         return List.copyOf(log);
     }

@@ -19,7 +19,7 @@ class ShrinkingRunsTest {
     void a_failing_simulation_shrinks_to_the_fault_that_causes_it() {
         FaultPlan failing = FaultPlan.EMPTY;
         for (int seed = 0; failing.faults().size() < 6 || !losesABeat(failing); seed++) {
-            failing = FaultPlan.random(seed, NAMES, 60 * SECOND, Staging.DRAWN);
+            failing = FaultPlan.random(seed, NAMES, 60 * SECOND, FaultPlanExecutor.RANDOM_FAULT_KINDS);
         }
 
         Shrinking.Result shrunk = Shrinking.of(failing, ShrinkingRunsTest::losesABeat, 400);
@@ -37,7 +37,7 @@ class ShrinkingRunsTest {
     /** Five nodes send a beat to each other every 100 ms; whether one hears nothing from another for 2 s. */
     private static boolean losesABeat(FaultPlan plan) {
         Beats beats = new Beats();
-        Staging.apply(plan, beats.network, beats::start);
+        FaultPlanExecutor.schedulePlan(plan, beats.network, beats::start);
         beats.network.runUntil(60 * SECOND);
         return beats.isLost;
     }
@@ -54,7 +54,7 @@ class ShrinkingRunsTest {
             long[] heard = new long[NAMES.size()];
             Arrays.fill(heard, network.nowNanos());
             network.start(name, (from, beat) -> heard[NAMES.indexOf(from)] = network.nowNanos());
-            network.every(name, 100 * MILLI, now -> {
+            network.schedulePeriodicTimer(name, 100 * MILLI, now -> {
                 heard[NAMES.indexOf(name)] = now;
                 NAMES.stream().filter(to -> !to.equals(name)).forEach(to -> network.send(name, to, "beat"));
                 for (long last : heard) {

@@ -40,7 +40,7 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void what_another_node_draws_does_not_shift_what_happens_to_a_message() {
+    void random_draws_of_another_node_do_not_change_the_faults_of_a_message() {
         List<Long> alone = arrivals(0);
         List<Long> besideOthers = arrivals(50);
 
@@ -73,7 +73,7 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void a_harsh_network_loses_doubles_and_reorders() {
+    void a_faulty_network_loses_duplicates_and_reorders_messages() {
         Arrivals arrivals = new Arrivals(1, LinkFaults.harsh());
 
         arrivals.sendAtOnce(1_000);
@@ -87,22 +87,22 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void the_share_of_the_lost_is_the_loss() {
+    void the_fraction_of_lost_messages_matches_the_loss_probability() {
         for (double loss : new double[] {0.01, 0.1, 0.5, 0.9}) {
             Arrivals arrivals = new Arrivals(1, LinkFaults.quiet().withLoss(loss));
 
             arrivals.sendAtOnce(20_000);
 
-            assertThat(arrivals.network.count(Drop.LOST) / 20_000.0)
+            assertThat(arrivals.network.dropCount(MessageDropReason.LOST) / 20_000.0)
                     .as("loss %s", loss)
                     .isBetween(loss - 0.012, loss + 0.012);
-            assertThat(arrivals.network.delivered() + arrivals.network.count(Drop.LOST))
+            assertThat(arrivals.network.deliveredCount() + arrivals.network.dropCount(MessageDropReason.LOST))
                     .isEqualTo(20_000);
         }
     }
 
     @Test
-    void delays_keep_their_bounds_and_the_tail_its_mean() {
+    void delays_stay_within_their_bounds_and_the_tail_has_its_configured_mean() {
         Delay uniform = Delay.between(5 * MILLI, 15 * MILLI);
         SplittableRandom random = new SplittableRandom(1);
         double sum = 0;
@@ -119,11 +119,11 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void faults_of_one_direction_replace_those_of_all_until_cleared() {
+    void faults_for_one_direction_override_the_defaults_until_cleared() {
         List<String> arrived = new ArrayList<>();
         VirtualNetwork<String> network = trio(arrived);
-        network.faults(LinkFaults.quiet().withLoss(0.999_999));
-        network.faults("a", "b", LinkFaults.quiet());
+        network.setFaults(LinkFaults.quiet().withLoss(0.999_999));
+        network.setFaults("a", "b", LinkFaults.quiet());
 
         network.send("a", "b", "special");
         network.send("b", "a", "other direction");
@@ -137,7 +137,7 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void a_cut_is_one_way_and_drops_what_is_on_the_way_and_heals() {
+    void a_cut_drops_messages_in_flight_in_one_direction_until_it_is_healed() {
         List<String> arrived = new ArrayList<>();
         VirtualNetwork<String> network = trio(arrived);
         network.send("a", "b", "on the way");
@@ -151,16 +151,16 @@ class VirtualNetworkTest {
         network.runFor(10 * MILLI);
 
         assertThat(arrived).containsExactly("a got kept", "b got healed");
-        assertThat(network.count(Drop.CUT)).isEqualTo(2);
+        assertThat(network.dropCount(MessageDropReason.CUT)).isEqualTo(2);
     }
 
     @Test
     void overlapping_cuts_heal_one_by_one() {
         List<String> arrived = new ArrayList<>();
         VirtualNetwork<String> network = trio(arrived);
-        Cut single = network.cut("a", "b");
-        Cut again = network.cut("a", "b");
-        Cut partition = network.partition(List.of("a"), List.of("b", "c"));
+        NetworkCut single = network.cut("a", "b");
+        NetworkCut again = network.cut("a", "b");
+        NetworkCut partition = network.partition(List.of("a"), List.of("b", "c"));
 
         network.heal(single);
         network.heal(partition);
@@ -175,7 +175,7 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void shapes_of_cuts_are_pictures() {
+    void each_shape_of_cut_blocks_the_expected_links() {
         assertThat(reach(network -> network.partition(List.of("a", "b"), List.of("c"))))
                 .as("{a b} | {c}, d reaches both")
                 .containsExactly("ab", "ad", "ba", "bd", "cd", "da", "db", "dc");
@@ -201,20 +201,20 @@ class VirtualNetworkTest {
         assertThat(arrivals.messages).as("one on the wire, ten in the queue").hasSize(10);
         assertThat(arrivals.seen.get(0)).as("4 bytes at 4000 bytes a second").isEqualTo(2 * MILLI);
         assertThat(arrivals.seen.get(9)).isEqualTo(11 * MILLI);
-        assertThat(arrivals.network.count(Drop.QUEUE_FULL)).isEqualTo(10);
+        assertThat(arrivals.network.dropCount(MessageDropReason.QUEUE_FULL)).isEqualTo(10);
         assertThat(arrivals.network.bytesDelivered()).isEqualTo(40);
     }
 
     @Test
-    void bandwidth_needs_sizes() {
+    void a_bandwidth_limit_requires_a_message_sizer() {
         VirtualNetwork<String> network = new VirtualNetwork<>(1);
         LinkFaults narrow = LinkFaults.quiet().withBandwidth(new Bandwidth(1, 1));
 
-        assertThatThrownBy(() -> network.faults(narrow)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> network.setFaults(narrow)).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void a_replay_brings_an_earlier_message_again_also_to_a_later_run() {
+    void a_replay_redelivers_an_earlier_message_even_to_a_restarted_node() {
         List<Integer> second = new ArrayList<>();
         Arrivals arrivals = new Arrivals(1, LinkFaults.quiet().withReplay(0.5));
         arrivals.sendAtOnce(100);
@@ -229,7 +229,7 @@ class VirtualNetworkTest {
     }
 
     @Test
-    void what_a_node_that_is_gone_sends_or_gets_is_dropped() {
+    void drops_messages_from_and_to_a_crashed_node() {
         List<String> arrived = new ArrayList<>();
         VirtualNetwork<String> network = trio(arrived);
         network.crash("a");
@@ -240,11 +240,11 @@ class VirtualNetworkTest {
         network.runFor(SECOND);
 
         assertThat(arrived).isEmpty();
-        assertThat(network.count(Drop.NO_NODE)).isEqualTo(3);
-        assertThat(network.running()).containsExactly("b", "c");
-        assertThatThrownBy(() -> network.after("a", 1, () -> {}))
+        assertThat(network.dropCount(MessageDropReason.NO_NODE)).isEqualTo(3);
+        assertThat(network.runningNodes()).containsExactly("b", "c");
+        assertThatThrownBy(() -> network.scheduleTimer("a", 1, () -> {}))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("no node runs at [a]");
+                .hasMessage("No node is running at [a]");
     }
 
     @Test
@@ -254,8 +254,8 @@ class VirtualNetworkTest {
         network.afterEach(() -> log.add("check"));
 
         network.send("a", "b", "message");
-        network.after("a", 2 * MILLI, () -> log.add("timer"));
-        network.at(3 * MILLI, () -> log.add("action"));
+        network.scheduleTimer("a", 2 * MILLI, () -> log.add("timer"));
+        network.scheduleAt(3 * MILLI, () -> log.add("action"));
         network.runFor(SECOND);
 
         assertThat(log).containsExactly("b got message", "check", "timer", "check", "action", "check");
@@ -265,10 +265,10 @@ class VirtualNetworkTest {
     void jitter_makes_timers_late_within_its_bound() {
         List<Long> late = new ArrayList<>();
         VirtualNetwork<String> network = trio(new ArrayList<>());
-        network.timerJitter(50 * MILLI);
+        network.setTimerJitter(50 * MILLI);
 
         for (int timer = 0; timer < 200; timer++) {
-            network.after("a", SECOND, () -> late.add(network.nowNanos() - SECOND));
+            network.scheduleTimer("a", SECOND, () -> late.add(network.nowNanos() - SECOND));
         }
         network.runFor(2 * SECOND);
 
@@ -277,7 +277,7 @@ class VirtualNetworkTest {
     }
 
     private interface Shape {
-        Cut cut(VirtualNetwork<String> network);
+        NetworkCut cut(VirtualNetwork<String> network);
     }
 
     /** Who still reaches whom of a, b, c and d. */
@@ -286,7 +286,7 @@ class VirtualNetworkTest {
         VirtualNetwork<String> network = new VirtualNetwork<>(2);
         List<String> names = List.of("a", "b", "c", "d");
         names.forEach(name -> network.start(name, (from, message) -> arrived.add(from + name)));
-        Cut cut = shape.cut(network);
+        NetworkCut cut = shape.cut(network);
         names.forEach(
                 from -> names.stream().filter(to -> !to.equals(from)).forEach(to -> network.send(from, to, "message")));
         network.runFor(SECOND);
@@ -312,11 +312,11 @@ class VirtualNetworkTest {
     private static List<Long> arrivals(int others) {
         VirtualNetwork<String> network = new VirtualNetwork<>(9);
         List<Long> seen = new ArrayList<>();
-        network.faults(LinkFaults.harsh());
+        network.setFaults(LinkFaults.harsh());
         for (int other = 0; other < others; other++) {
             String name = "other" + other;
             network.start(name, (from, message) -> {});
-            network.every(name, 100 * MILLI, now -> network.send(name, "b", "noise"));
+            network.schedulePeriodicTimer(name, 100 * MILLI, now -> network.send(name, "b", "noise"));
         }
         network.start("a", (from, message) -> {});
         network.start("b", (from, message) -> {
@@ -324,22 +324,22 @@ class VirtualNetworkTest {
                 seen.add(network.nowNanos());
             }
         });
-        network.every("a", 300 * MILLI, now -> network.send("a", "b", "signal"));
+        network.schedulePeriodicTimer("a", 300 * MILLI, now -> network.send("a", "b", "signal"));
         network.runFor(20 * SECOND);
         return seen;
     }
 
     private static VirtualNetwork<byte[]> run(long seed, byte[] content) {
         VirtualNetwork<byte[]> network = new VirtualNetwork<>(seed, bytes -> bytes.length);
-        network.faults(LinkFaults.harsh()
+        network.setFaults(LinkFaults.harsh()
                 .withReplay(0.1)
                 .withDelay(Delay.between(MILLI, 90 * MILLI).withTail(MILLI)));
-        network.timerJitter(5 * MILLI);
+        network.setTimerJitter(5 * MILLI);
         network.start("a", (from, message) -> {});
         network.start("b", (from, message) -> network.send("b", "a", message));
         network.start("c", (from, message) -> network.send("c", "a", message));
-        network.slow("c", Slowness.starved());
-        network.every("a", 10 * MILLI, now -> {
+        network.slowDown("c", Slowness.starved());
+        network.schedulePeriodicTimer("a", 10 * MILLI, now -> {
             network.send("a", "b", content);
             network.send("a", "c", content);
         });
@@ -355,7 +355,7 @@ class VirtualNetworkTest {
 
         Arrivals(long seed, LinkFaults faults) {
             network = new VirtualNetwork<>(seed, bytes -> bytes.length);
-            network.faults(faults);
+            network.setFaults(faults);
             network.start("a", (from, message) -> {});
             network.start("b", (from, message) -> {
                 messages.add(ByteBuffer.wrap(message).getInt());

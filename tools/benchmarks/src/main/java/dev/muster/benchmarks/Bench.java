@@ -1,31 +1,31 @@
 package dev.muster.benchmarks;
 
-import dev.muster.benchmarks.activation.Activation;
-import dev.muster.benchmarks.balance.Balance;
-import dev.muster.benchmarks.crdt.Crdt;
-import dev.muster.benchmarks.delivery.Delivery;
-import dev.muster.benchmarks.failover.Failover;
-import dev.muster.benchmarks.handoff.HandOff;
-import dev.muster.benchmarks.hot.Hot;
-import dev.muster.benchmarks.journal.History;
-import dev.muster.benchmarks.journal.Journals;
-import dev.muster.benchmarks.local.Local;
-import dev.muster.benchmarks.locks.Locking;
-import dev.muster.benchmarks.measure.Options;
-import dev.muster.benchmarks.measure.Run;
-import dev.muster.benchmarks.measure.Sheet;
-import dev.muster.benchmarks.membership.Standing;
-import dev.muster.benchmarks.memory.Memory;
-import dev.muster.benchmarks.micro.Micro;
-import dev.muster.benchmarks.observation.Observing;
-import dev.muster.benchmarks.pages.PageCosts;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Watch;
-import dev.muster.benchmarks.remote.Remote;
-import dev.muster.benchmarks.report.Report;
-import dev.muster.benchmarks.restart.Restart;
-import dev.muster.benchmarks.startup.StartUp;
-import dev.muster.benchmarks.store.Store;
+import dev.muster.benchmarks.activation.ActivationBenchmark;
+import dev.muster.benchmarks.balance.BalanceBenchmark;
+import dev.muster.benchmarks.crdt.CrdtBenchmark;
+import dev.muster.benchmarks.delivery.DeliveryBenchmark;
+import dev.muster.benchmarks.failover.FailoverBenchmark;
+import dev.muster.benchmarks.handoff.HandOffBenchmark;
+import dev.muster.benchmarks.hot.HotValueBenchmark;
+import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
+import dev.muster.benchmarks.journal.HistoryReadBenchmark;
+import dev.muster.benchmarks.local.LocalMessagingBenchmark;
+import dev.muster.benchmarks.locks.LockBenchmark;
+import dev.muster.benchmarks.measure.BenchOptions;
+import dev.muster.benchmarks.measure.BenchRun;
+import dev.muster.benchmarks.measure.ResultSheet;
+import dev.muster.benchmarks.membership.IdleCostBenchmark;
+import dev.muster.benchmarks.memory.MemoryBenchmark;
+import dev.muster.benchmarks.micro.JmhRunner;
+import dev.muster.benchmarks.observation.ObservationBenchmark;
+import dev.muster.benchmarks.pages.WebEndpointBenchmark;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.HostNoiseMonitor;
+import dev.muster.benchmarks.remote.RemoteMessagingBenchmark;
+import dev.muster.benchmarks.report.ReportWriter;
+import dev.muster.benchmarks.restart.RestartBenchmark;
+import dev.muster.benchmarks.startup.StartupBenchmark;
+import dev.muster.benchmarks.store.SqliteStoreBenchmark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -40,116 +40,131 @@ import java.util.Locale;
  */
 public final class Bench {
     private static final List<Case> CASES = List.of(
-            new Case("local", "messages to entities within one JVM", Local::run),
-            new Case("remote", "messages to entities in another JVM", Remote::run),
-            new Case("activation", "entities that come into memory, and cold starts", Activation::run),
-            new Case("handoff", "what planned hand-offs lose, and how long messages wait", HandOff::run),
-            new Case("failover", "the time until entities answer again after a node is lost", Failover::run),
-            new Case("restart", "what callers wait while nodes die, leave or start", Restart::run),
-            new Case("membership", "what it costs to be a member while nothing happens", Standing::run),
-            new Case("pages", "what the console costs a node, and readiness beside half-sent requests", PageCosts::run),
-            new Case("balance", "how evenly shards are placed, and what moves", Balance::run),
-            new Case("memory", "what an idle entity and a passivated id weigh", Memory::run),
-            new Case("micro", "what single steps take, such as finding a route", Micro::run),
-            new Case("startup", "from the start of processes to a cluster in which an entity answers", StartUp::run),
-            new Case("crdt", "replicated data beside Pekko Distributed Data", Crdt::run),
-            new Case("hot", "one value that all clients add to: a counter beside an entity", Hot::run),
-            new Case("store", "events in SQLite, and recovery", Store::run),
-            new Case("delivery", "what it costs that money moves once", Delivery::run),
-            new Case("observation", "what metrics and traces cost an ask", Observing::run),
-            new Case("locks", "locks beside those of etcd, and after a holder is killed", Locking::run),
-            new Case("cassandra", "events in Cassandra beside Pekko's plugin, and what the fence costs", Journals::run),
-            new Case("history", "how fast a reader catches up on a long history in Cassandra", History::run));
+            new Case("local", "messages to entities within one JVM", LocalMessagingBenchmark::run),
+            new Case("remote", "messages to entities in another JVM", RemoteMessagingBenchmark::run),
+            new Case("activation", "entity activation rate and cold-start time", ActivationBenchmark::run),
+            new Case("handoff", "message loss and delay during planned shard hand-offs", HandOffBenchmark::run),
+            new Case("failover", "time until entities reply again after a node failure", FailoverBenchmark::run),
+            new Case("restart", "request latency while nodes are killed, leave or start", RestartBenchmark::run),
+            new Case("membership", "traffic and CPU time of an idle cluster member", IdleCostBenchmark::run),
+            new Case(
+                    "pages",
+                    "CPU cost of the console, and /ready latency with half-sent requests",
+                    WebEndpointBenchmark::run),
+            new Case("balance", "evenness of shard placement, and the number of shards moved", BalanceBenchmark::run),
+            new Case("memory", "heap usage of an idle entity and of a passivated id", MemoryBenchmark::run),
+            new Case("micro", "JMH benchmarks of single operations, such as a route lookup", JmhRunner::run),
+            new Case("startup", "time from process launch to the first reply of an entity", StartupBenchmark::run),
+            new Case("crdt", "replicated data, compared with Pekko Distributed Data", CrdtBenchmark::run),
+            new Case(
+                    "hot", "one contended value: a replicated counter compared with an entity", HotValueBenchmark::run),
+            new Case("store", "event write throughput and recovery time on SQLite", SqliteStoreBenchmark::run),
+            new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
+            new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
+            new Case(
+                    "locks",
+                    "lock latency compared with etcd, and takeover after a holder is killed",
+                    LockBenchmark::run),
+            new Case(
+                    "cassandra",
+                    "event writes on Cassandra compared with Pekko's plugin, and the cost of fencing",
+                    CassandraJournalBenchmark::run),
+            new Case(
+                    "history",
+                    "how fast a reader catches up on a long history in Cassandra",
+                    HistoryReadBenchmark::run));
 
     private Bench() {}
 
     @FunctionalInterface
     private interface Measurement {
-        void run(Options options, Sheet sheet) throws IOException, InterruptedException;
+        void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException;
     }
 
-    private record Case(String name, String sentence, Measurement measurement) {}
+    private record Case(String name, String description, Measurement measurement) {}
 
     /** Entry point of {@code ./muster bench}. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         System.setProperty("logback.configurationFile", "quiet.xml");
-        List<String> words = List.of(arguments);
-        String name = words.isEmpty() ? "" : words.get(0);
+        List<String> args = List.of(arguments);
+        String name = args.isEmpty() ? "" : args.get(0);
         List<Case> chosen = CASES.stream()
                 .filter(candidate -> name.equals("all") || name.equals(candidate.name()))
                 .toList();
         try {
             if (name.equals("report")) {
-                Options options = Options.parse(words.subList(1, words.size()));
-                Report.write(results(options), Path.of(System.getProperty("muster.bench.page", "benchmarks.md")));
+                BenchOptions options = BenchOptions.parse(args.subList(1, args.size()));
+                ReportWriter.write(
+                        resultsDirectory(options), Path.of(System.getProperty("muster.bench.page", "benchmarks.md")));
             } else if (chosen.isEmpty()) {
                 System.err.print(usage());
-                System.exit(words.isEmpty() ? 0 : 2);
+                System.exit(args.isEmpty() ? 0 : 2);
             } else {
-                System.exit(run(chosen, words.subList(1, words.size())) ? 0 : 1);
+                System.exit(runCases(chosen, args.subList(1, args.size())) ? 0 : 1);
             }
-        } catch (IllegalArgumentException wrong) {
-            System.err.println("muster bench: " + wrong.getMessage());
+        } catch (IllegalArgumentException invalid) {
+            System.err.println("muster bench: " + invalid.getMessage());
             System.exit(2);
         }
     }
 
     /** Runs the cases, one after the other, also when one fails; whether none did. */
-    private static boolean run(List<Case> cases, List<String> words) throws IOException, InterruptedException {
-        Options options = Options.parse(words);
+    private static boolean runCases(List<Case> cases, List<String> args) throws IOException, InterruptedException {
+        BenchOptions options = BenchOptions.parse(args);
         List<String> failed = new ArrayList<>();
         for (Case chosen : cases) {
             if (cases.size() > 1) {
                 System.err.println(chosen.name());
             }
-            if (!run(chosen, options)) {
+            if (!runCase(chosen, options)) {
                 failed.add(chosen.name());
             }
         }
         if (cases.size() > 1) {
             System.err.println(
-                    failed.isEmpty() ? "all cases ran" : "muster bench: failed were " + String.join(", ", failed));
+                    failed.isEmpty() ? "all cases ran" : "muster bench: failed cases: " + String.join(", ", failed));
         }
         return failed.isEmpty();
     }
 
-    private static boolean run(Case chosen, Options options) throws IOException, InterruptedException {
+    private static boolean runCase(Case benchCase, BenchOptions options) throws IOException, InterruptedException {
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        String command = (chosen.name() + " " + options).trim();
-        Run empty = new Run(command, now.toString(), Machine.describe(), List.of(), List.of());
-        Path file =
-                results(options).resolve(chosen.name() + "-" + now.toString().replaceAll("[-:]", "") + ".json");
-        try (Sheet sheet = new Sheet(empty, file);
-                Watch watch = Watch.begin()) {
+        String command = (benchCase.name() + " " + options).trim();
+        BenchRun metadata = new BenchRun(command, now.toString(), HostMachine.describe(), List.of(), List.of());
+        Path file = resultsDirectory(options)
+                .resolve(benchCase.name() + "-" + now.toString().replaceAll("[-:]", "") + ".json");
+        try (ResultSheet sheet = new ResultSheet(metadata, file);
+                HostNoiseMonitor monitor = HostNoiseMonitor.start()) {
             try {
-                chosen.measurement().run(options, sheet);
+                benchCase.measurement().run(options, sheet);
                 return true;
             } catch (IllegalStateException failed) {
-                String sentence = chosen.name() + " failed, its figures are incomplete: " + failed.getMessage();
-                sheet.note(sentence);
-                System.err.println("muster bench: " + sentence);
+                String message = benchCase.name() + " failed, so its results are incomplete: " + failed.getMessage();
+                sheet.addNote(message);
+                System.err.println("muster bench: " + message);
                 return false;
             } finally {
-                watch.sighting().lines().forEach(sheet::note);
+                monitor.report().lines().forEach(sheet::addNote);
                 sheet.print(System.out);
             }
         }
     }
 
-    private static Path results(Options options) {
-        return options.results().orElse(Path.of(System.getProperty("muster.bench.results", "results")));
+    private static Path resultsDirectory(BenchOptions options) {
+        return options.resultsDirectory().orElse(Path.of(System.getProperty("muster.bench.results", "results")));
     }
 
     private static String usage() {
         StringBuilder usage = new StringBuilder("usage: muster bench CASE [--quick] [OPTIONS]\n\n");
-        CASES.forEach(known -> usage.append(row(known.name(), known.sentence())));
-        return usage.append(row("all", "each of these in turn; with --quick a look whether all work"))
-                .append(row("report", "puts what was found into docs/reference/benchmark-results.md, with charts"))
+        CASES.forEach(known -> usage.append(usageRow(known.name(), known.description())));
+        return usage.append(usageRow("all", "runs every case; add --quick to check only that they work"))
+                .append(usageRow(
+                        "report", "writes the saved results to docs/reference/benchmark-results.md, with charts"))
                 .append("\nThe options are in docs/internals/benchmark-method.md.\n")
                 .toString();
     }
 
-    private static String row(String name, String sentence) {
-        return String.format(Locale.ROOT, "  %-11s %s%n", name, sentence);
+    private static String usageRow(String name, String description) {
+        return String.format(Locale.ROOT, "  %-11s %s%n", name, description);
     }
 }

@@ -16,8 +16,8 @@ final class ClusterCommands {
 
     private ClusterCommands() {}
 
-    @Command(name = "status", description = "Whether every member is up and ready; exit code 1 if not.")
-    static final class Status extends Subcommand {
+    @Command(name = "status", description = "Shows whether every member is up and ready. Exits with 1 if not.")
+    static final class StatusCommand extends Subcommand {
         private static final List<Column> COLUMNS = List.of(
                 MEMBER,
                 Column.of("STATUS", "status"),
@@ -26,24 +26,24 @@ final class ClusterCommands {
                 Column.of("ENTITIES", "entities"),
                 new Column(
                         "UP",
-                        row -> Times.text(
+                        row -> CtlDurations.format(
                                 Duration.ofSeconds(row.path("upSeconds").asLong()))),
                 Column.of("MUSTER", "version"),
-                new Column("FAILING", Status::failing));
+                new Column("FAILING", StatusCommand::formatFailingChecks));
 
         @Override
-        Exit run(Ctl ctl) {
-            JsonNode status = ctl.ask(Request.open("status"), "healthy");
-            Exit exit = ctl.show(status, () -> {
-                ctl.terminal().line(headline(status));
-                ctl.terminal().table(status.path("rows"), COLUMNS);
+        CtlExitCode run(Ctl ctl) {
+            JsonNode status = ctl.send(CtlRequest.get("status"), "healthy");
+            CtlExitCode exitCode = ctl.printResult(status, () -> {
+                ctl.terminal().printLine(formatHeadline(status));
+                ctl.terminal().printTable(status.path("rows"), COLUMNS);
             });
-            return status.path("healthy").asBoolean() ? exit : Exit.TROUBLE;
+            return status.path("healthy").asBoolean() ? exitCode : CtlExitCode.FAILURE;
         }
 
-        private static String headline(JsonNode status) {
+        private static String formatHeadline(JsonNode status) {
             JsonNode rows = status.path("rows");
-            long ready = rows.valueStream()
+            long readyCount = rows.valueStream()
                     .filter(row -> row.path("ready").asBoolean())
                     .count();
             String unreachable = status.path("unreachable")
@@ -51,13 +51,13 @@ final class ClusterCommands {
                     .map(member -> "; " + member.asText() + " is unreachable")
                     .collect(Collectors.joining());
             return status.path("cluster").asText()
-                    + (status.path("healthy").asBoolean() ? " is healthy: " : " is NOT healthy: ") + ready + " of "
+                    + (status.path("healthy").asBoolean() ? " is healthy: " : " is NOT healthy: ") + readyCount + " of "
                     + (rows.size() + status.path("missing").size())
-                    + (status.path("missing").isEmpty() ? " members are ready" : " members say that they are ready")
+                    + (status.path("missing").isEmpty() ? " members are ready" : " members report that they are ready")
                     + unreachable;
         }
 
-        private static String failing(JsonNode row) {
+        private static String formatFailingChecks(JsonNode row) {
             String faults = row.path("failing")
                     .valueStream()
                     .map(fault -> fault.path("check").asText() + ": "
@@ -67,12 +67,12 @@ final class ClusterCommands {
         }
     }
 
-    @Command(name = "members", description = "The members and the links to them, as the node sees them.")
-    static final class Members extends Subcommand {
+    @Command(name = "members", description = "Lists the members and their connectivity, as seen by the node.")
+    static final class MembersCommand extends Subcommand {
         @Override
-        Exit run(Ctl ctl) {
-            return ctl.show(
-                    ctl.ask(Request.open("members"), "rows"),
+        CtlExitCode run(Ctl ctl) {
+            return ctl.printResult(
+                    ctl.send(CtlRequest.get("members"), "rows"),
                     "the node has not joined a cluster",
                     Column.of("MEMBER", "address"),
                     Column.of("UID", "uid"),
@@ -90,18 +90,18 @@ final class ClusterCommands {
         }
     }
 
-    @Command(name = "shards", description = "How many shards and entities each member has; with a type, each shard.")
-    static final class Shards extends Subcommand {
-        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "The name of an entity type.")
+    @Command(name = "shards", description = "Shows shard and entity counts per member, or each shard of one type.")
+    static final class ShardsCommand extends Subcommand {
+        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "The entity type whose shards to list.")
         private @Nullable String type;
 
         @Override
-        Exit run(Ctl ctl) {
-            JsonNode shards = ctl.ask(Request.open("shards").with("type", type), "rows");
+        CtlExitCode run(Ctl ctl) {
+            JsonNode shards = ctl.send(CtlRequest.get("shards").withParameter("type", type), "rows");
             Column entities = Column.of("ENTITIES", "entities");
             Column rate = Column.of("PER-SECOND", "perSecond");
             if (type == null) {
-                return ctl.show(
+                return ctl.printResult(
                         shards,
                         "there are no entity types",
                         Column.of("TYPE", "type"),
@@ -112,7 +112,7 @@ final class ClusterCommands {
                         Column.of("HANDING-OFF", "handingOff"),
                         Column.of("HELD", "held"));
             }
-            return ctl.show(
+            return ctl.printResult(
                     shards,
                     "no shard of " + type + " is in use",
                     Column.of("SHARD", "shard"),
@@ -124,48 +124,52 @@ final class ClusterCommands {
         }
     }
 
-    @Command(name = "decisions", description = "Whom the members have downed, and why.")
-    static final class Decisions extends Subcommand {
+    @Command(name = "decisions", description = "Lists the members' downing decisions and the reasons for them.")
+    static final class DecisionsCommand extends Subcommand {
         @Override
-        Exit run(Ctl ctl) {
-            return ctl.show(
-                    ctl.ask(Request.open("decisions"), "rows"),
-                    "no member has downed another",
+        CtlExitCode run(Ctl ctl) {
+            return ctl.printResult(
+                    ctl.send(CtlRequest.get("decisions"), "rows"),
+                    "no member has been downed",
                     Column.of("AT", "at"),
                     Column.of("DECISION", "sentence"));
         }
     }
 
-    @Command(name = "log", description = "Sets the level of a logger on all members, until they restart.")
-    static final class Log extends Subcommand {
+    @Command(name = "log", description = "Sets a log level on all members until they restart.")
+    static final class LogLevelCommand extends Subcommand {
         @Parameters(
                 index = "0",
                 paramLabel = "LEVEL",
-                description = "trace, debug, info, warn, error or off; inherit takes its own level from a logger.")
+                description = "trace, debug, info, warn, error or off; inherit restores the parent logger's level.")
         private String level = "";
 
-        @Parameters(index = "1", arity = "0..1", paramLabel = "LOGGER", description = "Default: the root logger.")
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "LOGGER",
+                description = "The logger name. Default: the root logger.")
         private @Nullable String logger;
 
-        @Option(names = "--member", paramLabel = "NODE", description = "Only on this member.")
+        @Option(names = "--member", paramLabel = "NODE", description = "Changes the level only on this member.")
         private @Nullable String member;
 
         @Override
-        Exit run(Ctl ctl) {
-            JsonNode changes = ctl.ask(
-                    Request.change("log")
-                            .with("level", level)
-                            .with("logger", logger)
-                            .with("member", member),
+        CtlExitCode run(Ctl ctl) {
+            JsonNode changes = ctl.send(
+                    CtlRequest.post("log")
+                            .withParameter("level", level)
+                            .withParameter("logger", logger)
+                            .withParameter("member", member),
                     "rows");
-            Exit exit = ctl.show(
+            CtlExitCode exitCode = ctl.printResult(
                     changes,
                     "no level was changed",
                     MEMBER,
                     Column.of("LOGGER", "logger"),
                     Column.of("BEFORE", "before"),
                     Column.of("NOW", "level"));
-            return changes.path("rows").isEmpty() ? Exit.TROUBLE : exit;
+            return changes.path("rows").isEmpty() ? CtlExitCode.FAILURE : exitCode;
         }
     }
 }

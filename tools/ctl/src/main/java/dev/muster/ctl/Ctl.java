@@ -24,38 +24,38 @@ import picocli.CommandLine.ScopeType;
 /** {@code muster ctl}: the options that all commands have, and how they end. It knows a node only by HTTP. Each instance runs one command. */
 @Command(
         name = "muster ctl",
-        description = "Asks and tells a running cluster, through the web port of any of its nodes.",
+        description = "Inspects and controls a running cluster through the web port of any of its nodes.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
-            ClusterCommands.Status.class,
-            ClusterCommands.Members.class,
-            ClusterCommands.Shards.class,
-            ClusterCommands.Decisions.class,
-            EntityCommands.Where.class,
-            EntityCommands.Hot.class,
-            EntityCommands.Entity.class,
-            Events.class,
-            EntityCommands.Locks.class,
-            EntityCommands.Workflows.class,
-            Journal.class,
-            ClusterCommands.Log.class,
-            Drain.class
+            ClusterCommands.StatusCommand.class,
+            ClusterCommands.MembersCommand.class,
+            ClusterCommands.ShardsCommand.class,
+            ClusterCommands.DecisionsCommand.class,
+            EntityCommands.WhereCommand.class,
+            EntityCommands.HotEntitiesCommand.class,
+            EntityCommands.InspectEntityCommand.class,
+            EventsCommand.class,
+            EntityCommands.LocksCommand.class,
+            EntityCommands.WorkflowsCommand.class,
+            JournalCommandGroup.class,
+            ClusterCommands.LogLevelCommand.class,
+            DrainCommand.class
         },
-        footer =
-                "%nIn a checkout, ./muster ctl schema, cluster, and journal backup FILE|check|rescue work on the store itself.",
+        footer = "%nIn a source checkout, ./muster ctl also has commands that work directly on the "
+                + "store: schema, cluster, and journal backup FILE|check|rescue.",
         exitCodeListHeading = "Exit codes:%n",
         exitCodeList = {
-            "0:all is well",
-            "1:something is wrong, is not there, or was not done",
-            "2:the arguments make no sense",
-            "3:the node did not answer",
-            "4:the token is missing or wrong, or something in front of the node denied access",
-            "5:some member did not answer, so that the result is not whole"
+            "0:Success.",
+            "1:The command found a problem, found nothing, or did not complete its action.",
+            "2:The arguments are invalid.",
+            "3:The node did not respond or could not serve the request.",
+            "4:The token is missing or wrong, or a proxy or filter denied access.",
+            "5:The result is incomplete, for example because a member did not respond."
         })
 public final class Ctl {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration LONGEST_TIMEOUT = Duration.ofDays(1);
-    private static final Set<String> ANY_HOST = Set.of("", "0.0.0.0", "::", "[::]");
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
+    private static final Set<String> WILDCARD_HOSTS = Set.of("", "0.0.0.0", "::", "[::]");
 
     private final Map<String, String> environment;
     private final Terminal terminal;
@@ -64,35 +64,38 @@ public final class Ctl {
             names = {"-u", "--url"},
             paramLabel = "URL",
             scope = ScopeType.INHERIT,
-            description = "The pages of a node, such as http://127.0.0.1:8080, with a path if they have one. Default:"
-                    + " MUSTERCTL_URL, or the node's own MUSTER_WEB_PORT.")
+            description = "The base URL of a node's web port, such as http://127.0.0.1:8080; it may include a "
+                    + "path. Default: MUSTERCTL_URL, then MUSTER_WEB_HOST and MUSTER_WEB_PORT.")
     private @Nullable String url;
 
     @Option(
             names = {"-t", "--token-file"},
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "Has the token, for changes and for user data. Default: MUSTERCTL_TOKEN_FILE, or the node's"
-                    + " own MUSTER_WEB_TOKEN_FILE.")
+            description = "A file that contains the node's token, which is required to make changes and to read "
+                    + "user data. Default: MUSTERCTL_TOKEN_FILE, then MUSTER_WEB_TOKEN_FILE.")
     private @Nullable Path tokenFile;
 
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
             scope = ScopeType.INHERIT,
-            description = "How long the node may take to answer. Default: 10s, and 1h for a backup.")
+            description = "How long to wait for a response. Default: 10s, or 1h for a backup.")
     private @Nullable Duration timeout;
 
-    @Option(names = "--json", scope = ScopeType.INHERIT, description = "Prints JSON on one line, for scripts.")
+    @Option(
+            names = "--json",
+            scope = ScopeType.INHERIT,
+            description = "Prints the result as JSON on one line, for scripts.")
     private boolean isJson;
 
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
             scope = ScopeType.INHERIT,
-            description = "Shows this text.")
+            description = "Shows this help.")
     @SuppressWarnings("UnusedVariable") // picocli reads it
-    private boolean wantsHelp;
+    private boolean isHelpRequested;
 
     private Ctl(Map<String, String> environment, Terminal terminal) {
         this.environment = environment;
@@ -106,54 +109,54 @@ public final class Ctl {
      */
     public static void main(String[] arguments) {
         boolean isUnicode = "UTF-8".equalsIgnoreCase(System.getProperty("native.encoding"));
-        Terminal terminal = new Terminal(writer(FileDescriptor.out), writer(FileDescriptor.err), isUnicode);
+        Terminal terminal = new Terminal(openWriter(FileDescriptor.out), openWriter(FileDescriptor.err), isUnicode);
         System.exit(run(System.getenv(), terminal, arguments));
     }
 
     /** Not through {@code System.out}, which keeps to itself that nobody reads any more. */
-    private static PrintWriter writer(FileDescriptor stream) {
+    private static PrintWriter openWriter(FileDescriptor stream) {
         return new PrintWriter(new FileOutputStream(stream), false, StandardCharsets.UTF_8);
     }
 
     /** Runs one command, and gives its exit code. */
     static int run(Map<String, String> environment, Terminal terminal, String... arguments) {
-        if (!terminal.isUnicode() && Arrays.stream(arguments).anyMatch(word -> word.contains("\uFFFD"))) {
-            terminal.warn("an argument has characters that this locale does not know; set LC_ALL=C.UTF-8");
-            return Exit.USAGE.code();
+        if (!terminal.isUnicode() && Arrays.stream(arguments).anyMatch(argument -> argument.contains("\uFFFD"))) {
+            terminal.warn("an argument contains characters that the current locale cannot decode; set LC_ALL=C.UTF-8");
+            return CtlExitCode.USAGE_ERROR.code();
         }
         int code = new CommandLine(new Ctl(environment, terminal))
-                .registerConverter(Duration.class, Times::parse)
+                .registerConverter(Duration.class, CtlDurations::parse)
                 .setExpandAtFiles(false) // an id may begin with @
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
                 .setUsageHelpWidth(110)
                 .setOut(terminal.out())
                 .setErr(terminal.err())
-                .setParameterExceptionHandler((wrong, words) -> misused(terminal, wrong))
-                .setExecutionExceptionHandler((thrown, command, parsed) -> failed(terminal, thrown))
+                .setParameterExceptionHandler((usageError, rawArguments) -> onUsageError(terminal, usageError))
+                .setExecutionExceptionHandler((thrown, command, parsed) -> onCommandFailure(terminal, thrown))
                 .execute(arguments);
         terminal.out().flush();
         terminal.err().flush();
         return code;
     }
 
-    private static int misused(Terminal terminal, ParameterException wrong) {
-        terminal.warn(String.valueOf(wrong.getMessage()));
-        CommandLine command = wrong.getCommandLine();
+    private static int onUsageError(Terminal terminal, ParameterException usageError) {
+        terminal.warn(String.valueOf(usageError.getMessage()));
+        CommandLine command = usageError.getCommandLine();
         if (command.getSubcommands().isEmpty()) {
             terminal.err().print(command.getHelp().fullSynopsis());
         } else {
             command.usage(terminal.err(), Help.Ansi.OFF);
         }
-        return Exit.USAGE.code();
+        return CtlExitCode.USAGE_ERROR.code();
     }
 
-    private static int failed(Terminal terminal, Exception thrown) {
-        if (thrown instanceof Failure failure) {
+    private static int onCommandFailure(Terminal terminal, Exception thrown) {
+        if (thrown instanceof CtlException failure) {
             terminal.warn(String.valueOf(failure.getMessage()));
-            return failure.exit().code();
+            return failure.exitCode().code();
         }
-        terminal.warn("failed: " + thrown);
-        return Exit.TROUBLE.code();
+        terminal.warn("unexpected error: " + thrown);
+        return CtlExitCode.FAILURE.code();
     }
 
     Terminal terminal() {
@@ -167,78 +170,81 @@ public final class Ctl {
     /**
      * The node's answer.
      *
-     * @param field one that such an answer always has, so that the JSON of some other server is not taken for good news
+     * @param requiredField one that such an answer always has, so that the JSON of some other server is not taken for good news
      */
-    JsonNode ask(Request request, String field) {
-        return ask(request, field, TIMEOUT);
+    JsonNode send(CtlRequest request, String requiredField) {
+        return send(request, requiredField, DEFAULT_TIMEOUT);
     }
 
     /** The same for what takes another time, unless the operator has named one. */
-    JsonNode ask(Request request, String field, Duration usual) {
-        Duration limit = Objects.requireNonNullElse(timeout, usual);
-        if (limit.isZero() || limit.compareTo(LONGEST_TIMEOUT) > 0) {
-            throw new Failure(Exit.USAGE, "--timeout must be between 1s and 1d");
+    JsonNode send(CtlRequest request, String requiredField, Duration defaultTimeout) {
+        Duration effectiveTimeout = Objects.requireNonNullElse(timeout, defaultTimeout);
+        if (effectiveTimeout.isZero() || effectiveTimeout.compareTo(MAX_TIMEOUT) > 0) {
+            throw new CtlException(CtlExitCode.USAGE_ERROR, "--timeout must be between 1s and 1d");
         }
-        JsonNode answer = new Connection(url(), tokenFile()).send(request, limit);
-        if (!answer.has(field)) {
-            throw new Failure(Exit.NO_ANSWER, "what answers at " + url() + " is no node of Muster");
+        JsonNode response = new NodeHttpClient(resolveUrl(), resolveTokenFile()).send(request, effectiveTimeout);
+        if (!response.has(requiredField)) {
+            throw new CtlException(CtlExitCode.UNAVAILABLE, "the server at " + resolveUrl() + " is not a Muster node");
         }
-        return answer;
+        return response;
     }
 
-    /** Prints an answer as JSON if that is wanted, and as {@code forPeople} does otherwise; then says whose part it lacks. */
-    Exit show(JsonNode answer, Runnable forPeople) {
+    /** Prints an answer as JSON if that is wanted, and as {@code printText} does otherwise; then says whose part it lacks. */
+    CtlExitCode printResult(JsonNode response, Runnable printText) {
         if (isJson) {
-            terminal.json(answer);
+            terminal.printJson(response);
         } else {
-            forPeople.run();
+            printText.run();
         }
-        for (JsonNode missing : answer.path("missing")) {
+        for (JsonNode missing : response.path("missing")) {
             terminal.warn(missing.path("member").asText() + " "
                     + missing.path("reason").asText());
         }
-        int omitted = answer.path("omitted").asInt();
+        int omitted = response.path("omitted").asInt();
         if (omitted > 0) {
-            terminal.warn(omitted + " more rows did not fit the answers of the members");
+            terminal.warn(omitted + " more rows were omitted because the members' responses reached their size limit");
         }
-        return answer.path("missing").isEmpty() && omitted == 0 ? Exit.OK : Exit.INCOMPLETE;
+        return response.path("missing").isEmpty() && omitted == 0 ? CtlExitCode.OK : CtlExitCode.INCOMPLETE;
     }
 
     /** The same for rows, with a sentence in place of an empty table. */
-    Exit show(JsonNode answer, String none, Column... columns) {
-        return show(answer, () -> {
-            if (answer.path("rows").isEmpty()) {
-                terminal.line(none + (answer.path("missing").isEmpty() ? "" : ", as far as members have said"));
+    CtlExitCode printResult(JsonNode response, String emptyMessage, Column... columns) {
+        return printResult(response, () -> {
+            if (response.path("rows").isEmpty()) {
+                terminal.printLine(emptyMessage
+                        + (response.path("missing").isEmpty() ? "" : ", according to the members that responded"));
             } else {
-                terminal.table(answer.path("rows"), List.of(columns));
+                terminal.printTable(response.path("rows"), List.of(columns));
             }
         });
     }
 
     /** Variables of this command do not begin with {@code MUSTER_}: a node refuses to start beside one of those that it does not know. */
-    private String url() {
-        String named = url == null ? variable("MUSTERCTL_URL") : url;
-        if (url != null || !named.isEmpty()) {
-            return named;
+    private String resolveUrl() {
+        String configured = url == null ? readEnvironmentVariable("MUSTERCTL_URL") : url;
+        if (url != null || !configured.isEmpty()) {
+            return configured;
         }
-        String port = variable("MUSTER_WEB_PORT");
+        String port = readEnvironmentVariable("MUSTER_WEB_PORT");
         if (!port.matches("[1-9][0-9]*")) {
-            throw new Failure(Exit.USAGE, "say which node to ask, as in --url http://127.0.0.1:8080 or MUSTERCTL_URL");
+            throw new CtlException(
+                    CtlExitCode.USAGE_ERROR,
+                    "no node specified; pass --url, as in --url http://127.0.0.1:8080, or set MUSTERCTL_URL");
         }
-        String host = variable("MUSTER_WEB_HOST");
-        if (ANY_HOST.contains(host)) {
+        String host = readEnvironmentVariable("MUSTER_WEB_HOST");
+        if (WILDCARD_HOSTS.contains(host)) {
             return "127.0.0.1:" + port;
         }
         return (host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host) + ":" + port;
     }
 
-    private @Nullable Path tokenFile() {
-        String own = variable("MUSTERCTL_TOKEN_FILE");
-        String named = own.isEmpty() ? variable("MUSTER_WEB_TOKEN_FILE") : own;
-        return tokenFile != null || named.isEmpty() ? tokenFile : Path.of(named);
+    private @Nullable Path resolveTokenFile() {
+        String ctlTokenFile = readEnvironmentVariable("MUSTERCTL_TOKEN_FILE");
+        String configured = ctlTokenFile.isEmpty() ? readEnvironmentVariable("MUSTER_WEB_TOKEN_FILE") : ctlTokenFile;
+        return tokenFile != null || configured.isEmpty() ? tokenFile : Path.of(configured);
     }
 
-    private String variable(String name) {
+    private String readEnvironmentVariable(String name) {
         return environment.getOrDefault(name, "").strip();
     }
 }

@@ -15,70 +15,87 @@ final class EntityCommands {
     private EntityCommands() {}
 
     /** A command about one entity. */
-    abstract static class OfOne extends Subcommand {
-        @Parameters(index = "0", paramLabel = "TYPE", description = "The name of an entity type.")
+    abstract static class SingleEntityCommand extends Subcommand {
+        @Parameters(index = "0", paramLabel = "TYPE", description = "The entity type.")
         private String type = "";
 
-        @Parameters(index = "1", paramLabel = "ID", description = "Put -- before TYPE if the id begins with a dash.")
+        @Parameters(
+                index = "1",
+                paramLabel = "ID",
+                description = "The entity id. If it begins with a dash, put -- before TYPE.")
         private String id = "";
 
-        final Request request(String path) {
-            return Request.guarded(path).with("type", type).with("id", id);
+        final CtlRequest buildRequest(String path) {
+            return CtlRequest.getWithToken(path).withParameter("type", type).withParameter("id", id);
         }
     }
 
-    @Command(name = "where", description = "Which member hosts an entity, without waking it.")
-    static final class Where extends OfOne {
+    @Command(name = "where", description = "Shows which member hosts an entity, without activating it.")
+    static final class WhereCommand extends SingleEntityCommand {
         @Override
-        Exit run(Ctl ctl) {
-            JsonNode place = ctl.ask(request("where"), "shard");
-            Exit exit = ctl.show(place, () -> ctl.terminal().line(sentence(place)));
-            return place.hasNonNull("owner") && !place.path("reachable").asBoolean() ? Exit.TROUBLE : exit;
+        CtlExitCode run(Ctl ctl) {
+            JsonNode location = ctl.send(buildRequest("where"), "shard");
+            CtlExitCode exitCode =
+                    ctl.printResult(location, () -> ctl.terminal().printLine(formatLocation(location)));
+            return location.hasNonNull("owner") && !location.path("reachable").asBoolean()
+                    ? CtlExitCode.FAILURE
+                    : exitCode;
         }
 
-        private static String sentence(JsonNode place) {
-            String shard = place.path("type").asText() + " [" + place.path("id").asText() + "] is in shard "
-                    + place.path("shard").asInt();
-            if (place.hasNonNull("owner")) {
-                return shard + " on " + place.path("owner").asText()
-                        + (place.path("reachable").asBoolean() ? "" : ", which is unreachable");
+        private static String formatLocation(JsonNode location) {
+            String shard =
+                    location.path("type").asText() + " [" + location.path("id").asText() + "] is in shard "
+                            + location.path("shard").asInt();
+            if (location.hasNonNull("owner")) {
+                return shard + " on " + location.path("owner").asText()
+                        + (location.path("reachable").asBoolean() ? "" : ", which is unreachable");
             }
             return shard
-                    + (place.path("missing").isEmpty()
+                    + (location.path("missing").isEmpty()
                             ? ", which no member hosts yet"
-                            : ", which is on none of the members that have answered");
+                            : ", which is not hosted by any member that responded");
         }
     }
 
-    @Command(name = "entity", description = "The stored state of an entity and its last events, without waking it.")
-    static final class Entity extends OfOne {
-        @Option(names = "--events", paramLabel = "N", description = "How many events, up to 1000. Default: 10.")
-        private @Nullable Integer events;
+    @Command(name = "entity", description = "Shows an entity's stored state and latest events, without activating it.")
+    static final class InspectEntityCommand extends SingleEntityCommand {
+        @Option(
+                names = "--events",
+                paramLabel = "N",
+                description = "The number of events to show, up to 1000. Default: 10.")
+        private @Nullable Integer eventCount;
 
         @Override
-        Exit run(Ctl ctl) {
-            JsonNode entity = ctl.ask(request("entity").with("events", events), "id");
-            ctl.show(entity, () -> ctl.terminal().indented(entity));
+        CtlExitCode run(Ctl ctl) {
+            JsonNode entity = ctl.send(buildRequest("entity").withParameter("events", eventCount), "id");
+            ctl.printResult(entity, () -> ctl.terminal().printIndentedJson(entity));
             if (entity.has("fault")) {
                 ctl.terminal().warn(entity.path("fault").asText());
-                return Exit.TROUBLE;
+                return CtlExitCode.FAILURE;
             }
-            return Exit.OK;
+            return CtlExitCode.OK;
         }
     }
 
-    @Command(name = "hot", description = "The entities that get the most messages.")
-    static final class Hot extends Subcommand {
-        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "Default: all types.")
+    @Command(name = "hot", description = "Lists the entities that receive the most messages.")
+    static final class HotEntitiesCommand extends Subcommand {
+        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "The entity type. Default: all types.")
         private @Nullable String type;
 
-        @Option(names = "--limit", paramLabel = "N", description = "How many, up to 128. Default: 20.")
+        @Option(
+                names = "--limit",
+                paramLabel = "N",
+                description = "The number of entities to list, up to 128. Default: 20.")
         private @Nullable Integer limit;
 
         @Override
-        Exit run(Ctl ctl) {
-            return ctl.show(
-                    ctl.ask(Request.guarded("hot").with("type", type).with("limit", limit), "rows"),
+        CtlExitCode run(Ctl ctl) {
+            return ctl.printResult(
+                    ctl.send(
+                            CtlRequest.getWithToken("hot")
+                                    .withParameter("type", type)
+                                    .withParameter("limit", limit),
+                            "rows"),
                     "no entity is hot",
                     Column.of("PER-SECOND", "perSecond"),
                     ClusterCommands.MEMBER,
@@ -87,13 +104,13 @@ final class EntityCommands {
         }
     }
 
-    @Command(name = "locks", description = "Who holds locks and permits, who leads, and who waits.")
-    static final class Locks extends Subcommand {
+    @Command(name = "locks", description = "Lists the holders of locks and permits, the leaders, and the waiters.")
+    static final class LocksCommand extends Subcommand {
         @Override
-        Exit run(Ctl ctl) {
-            return ctl.show(
-                    ctl.ask(Request.guarded("locks"), "rows"),
-                    "nothing is held or waited for",
+        CtlExitCode run(Ctl ctl) {
+            return ctl.printResult(
+                    ctl.send(CtlRequest.getWithToken("locks"), "rows"),
+                    "no locks are held or awaited",
                     Column.of("KIND", "kind"),
                     Column.of("NAME", "name"),
                     ClusterCommands.MEMBER,
@@ -104,19 +121,22 @@ final class EntityCommands {
         }
     }
 
-    @Command(name = "workflows", description = "With --stuck, those that cannot go on; exit code 1 if there are any.")
-    static final class Workflows extends Subcommand {
-        @Option(names = "--stuck", required = true, description = "Only these can be listed.")
+    @Command(name = "workflows", description = "With --stuck, lists stuck workflows. Exits with 1 if there are any.")
+    static final class WorkflowsCommand extends Subcommand {
+        @Option(
+                names = "--stuck",
+                required = true,
+                description = "Lists the stuck workflows. Required, because other workflows cannot be listed.")
         @SuppressWarnings("UnusedVariable") // picocli requires it
         private boolean isStuck;
 
-        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "Default: all types.")
+        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "The workflow type. Default: all types.")
         private @Nullable String type;
 
         @Override
-        Exit run(Ctl ctl) {
-            JsonNode stuck = ctl.ask(Request.guarded("workflows/stuck").with("type", type), "rows");
-            Exit exit = ctl.show(
+        CtlExitCode run(Ctl ctl) {
+            JsonNode stuck = ctl.send(CtlRequest.getWithToken("workflows/stuck").withParameter("type", type), "rows");
+            CtlExitCode exitCode = ctl.printResult(
                     stuck,
                     "no workflow is stuck",
                     TYPE,
@@ -125,7 +145,7 @@ final class EntityCommands {
                     Column.of("STEP", "step"),
                     Column.of("SINCE", "since"),
                     Column.of("REASON", "reason"));
-            return stuck.path("rows").isEmpty() ? exit : Exit.TROUBLE;
+            return stuck.path("rows").isEmpty() ? exitCode : CtlExitCode.FAILURE;
         }
     }
 }

@@ -10,7 +10,7 @@ abstract class Subcommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    abstract Exit run(Ctl ctl);
+    abstract CtlExitCode run(Ctl ctl);
 
     @Override
     public final Integer call() {

@@ -8,23 +8,23 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /**
- * All that the command prints. Whatever could begin a line, colour one, turn its order round or hide in it is written as an escape of JSON, so documents keep
+ * All that the command prints. Whatever could begin a line, color one, turn its order round or hide in it is written as an escape of JSON, so documents keep
  * their meaning.
  *
  * @param isUnicode whether the terminal reads UTF-8; if not, all beyond ASCII is escaped, too
  */
 record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
     /** A longer cell shifts the rest of its own row only. */
-    private static final int WIDEST = 60;
+    private static final int MAX_COLUMN_WIDTH = 60;
 
     /** A column of a table, and what it shows of a row. */
     record Column(String title, Function<JsonNode, String> cell) {
         /** Shows a field as it is, a fraction with one digit, a list with commas, and nothing as a dash. */
         static Column of(String title, String field) {
-            return new Column(title, row -> text(row.path(field)));
+            return new Column(title, row -> formatCell(row.path(field)));
         }
 
-        private static String text(JsonNode value) {
+        private static String formatCell(JsonNode value) {
             if (value.isArray() && !value.isEmpty()) {
                 return String.join(
                         ",", value.valueStream().map(JsonNode::asText).toList());
@@ -37,37 +37,37 @@ record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
         }
     }
 
-    void line(String text) {
-        out.println(harmless(text));
+    void printLine(String text) {
+        out.println(escape(text));
     }
 
     /** A line that is no part of the result. */
     void warn(String text) {
         out.flush();
-        err.println("muster ctl: " + harmless(text));
+        err.println("muster ctl: " + escape(text));
         err.flush();
     }
 
     /** A document on one line. */
-    void json(JsonNode document) {
-        line(document.toString());
+    void printJson(JsonNode document) {
+        printLine(document.toString());
     }
 
     /** A document for people; its own line breaks stand between values only. */
-    void indented(JsonNode document) {
-        document.toPrettyString().lines().forEach(this::line);
+    void printIndentedJson(JsonNode document) {
+        document.toPrettyString().lines().forEach(this::printLine);
     }
 
-    void table(JsonNode rows, List<Column> columns) {
+    void printTable(JsonNode rows, List<Column> columns) {
         List<List<String>> lines = new ArrayList<>();
         lines.add(columns.stream().map(Column::title).toList());
-        rows.forEach(row -> lines.add(columns.stream()
-                .map(column -> harmless(column.cell().apply(row)))
-                .toList()));
+        rows.forEach(row -> lines.add(
+                columns.stream().map(column -> escape(column.cell().apply(row))).toList()));
         int[] widths = new int[columns.size()];
         for (List<String> cells : lines) {
             for (int i = 0; i < widths.length; i++) {
-                widths[i] = Math.max(widths[i], Math.min(WIDEST, cells.get(i).length()));
+                widths[i] = Math.max(
+                        widths[i], Math.min(MAX_COLUMN_WIDTH, cells.get(i).length()));
             }
         }
         for (List<String> cells : lines) {
@@ -82,34 +82,34 @@ record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
     }
 
     /** Whether nobody reads any more, as when the output goes to {@code head}. Flushes. */
-    boolean isClosed() {
+    boolean isOutputClosed() {
         return out.checkError();
     }
 
-    private String harmless(String text) {
-        StringBuilder shown = new StringBuilder(text.length());
-        text.codePoints().forEach(character -> {
-            if (isHarmless(character)) {
-                shown.appendCodePoint(character);
-            } else if (character == '\n') {
-                shown.append("\\n");
+    private String escape(String text) {
+        StringBuilder escaped = new StringBuilder(text.length());
+        text.codePoints().forEach(codePoint -> {
+            if (isSafeToPrint(codePoint)) {
+                escaped.appendCodePoint(codePoint);
+            } else if (codePoint == '\n') {
+                escaped.append("\\n");
             } else {
-                for (char unit : Character.toChars(character)) {
-                    shown.append(String.format("\\u%04x", (int) unit));
+                for (char unit : Character.toChars(codePoint)) {
+                    escaped.append(String.format("\\u%04x", (int) unit));
                 }
             }
         });
-        return shown.toString();
+        return escaped.toString();
     }
 
-    private boolean isHarmless(int character) {
-        return switch (Character.getType(character)) {
+    private boolean isSafeToPrint(int codePoint) {
+        return switch (Character.getType(codePoint)) {
             case Character.CONTROL,
                     Character.FORMAT,
                     Character.LINE_SEPARATOR,
                     Character.PARAGRAPH_SEPARATOR,
                     Character.SURROGATE -> false;
-            default -> isUnicode || character < 0x80;
+            default -> isUnicode || codePoint < 0x80;
         };
     }
 }

@@ -52,16 +52,16 @@ class BehindProxyTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            401 | text/plain               | ''                                | 4 | Spring Security or a proxy, refused
+            401 | text/plain               | ''                                | 4 | Spring Security or a proxy, rejected
             403 | application/json         | {"status":403,"error":"Forbidden"} | 4 | CSRF token
             401 | application/json         | {"detail":"Not authenticated"}    | 4 | (detail: Not authenticated)
             403 | application/problem+json | {"detail":"No","instance":"/x"}   | 4 | (detail: No)
             302 | text/html                | ''                                | 3 | /login)
             200 | text/html                | <form>                            | 3 | such as a login form
-            429 | text/html                | <h1>Slow down</h1>                | 3 | refused the request
+            429 | text/html                | <h1>Slow down</h1>                | 3 | rejected the request
             504 | text/html                | <h1>Gateway Timeout</h1>          | 3 | may still have carried out
             """)
-    void reports_a_refusal_that_is_not_from_the_node(int status, String type, String body, int code, String advice) {
+    void reports_a_rejection_that_is_not_from_the_node(int status, String type, String body, int code, String advice) {
         always(new Response(status, type, body));
 
         Run run = Run.at(url, "log", "debug", "--json");
@@ -76,7 +76,7 @@ class BehindProxyTest {
     }
 
     @Test
-    void passes_on_a_refusal_of_the_node_without_repeating_the_request() {
+    void reports_a_rejection_by_the_node_without_retrying() {
         always(new Response(
                 403, "application/problem+json", "{\"status\":403,\"title\":\"Forbidden\",\"detail\":\"other name\"}"));
 
@@ -88,7 +88,7 @@ class BehindProxyTest {
 
     @ParameterizedTest
     @ValueSource(ints = {302, 401, 403})
-    void repeats_an_open_request_with_the_token_when_a_filter_refuses_it(int status) {
+    void retries_a_tokenless_request_with_the_token_when_a_filter_rejects_it(int status) {
         withoutToken = new Response(status, "text/html", "");
         withToken = new Response(200, "application/json", "{\"rows\":[]}");
 
@@ -97,7 +97,7 @@ class BehindProxyTest {
     }
 
     @Test
-    void suggests_the_token_when_a_filter_refuses_a_request_without_one() {
+    void suggests_the_token_when_a_filter_rejects_a_request_without_one() {
         always(new Response(401, "text/plain", ""));
 
         Run run = Run.in(Map.of(), "status", "--url", url);
@@ -107,7 +107,7 @@ class BehindProxyTest {
     }
 
     @Test
-    void shortens_and_escapes_foreign_text() {
+    void truncates_and_escapes_text_from_an_intermediary() {
         always(new Response(403, "application/json", "{\"detail\":\"\\u001b[31m\\n" + "x".repeat(5000) + "\"}"));
 
         assertThat(Run.at(url, "locks").err().strip()).matches("[ -~]{1,700}");

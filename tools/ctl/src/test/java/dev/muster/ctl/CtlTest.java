@@ -62,7 +62,7 @@ class CtlTest {
     }
 
     @Test
-    void the_path_of_the_address_is_kept_and_an_id_stays_one_value() {
+    void keeps_the_url_path_and_encodes_an_id_as_one_query_value() {
         Run.at(url + "/actuator/pages/", "where", "--", "Cart", "-@a/../b &c=d+ä#");
 
         assertThat(requests)
@@ -71,14 +71,14 @@ class CtlTest {
     }
 
     @Test
-    void an_id_that_begins_with_an_at_sign_is_no_file_of_arguments() {
+    void an_id_that_begins_with_an_at_sign_is_not_read_as_an_argument_file() {
         Run.at(url, "where", "Cart", "@pom.xml");
 
         assertThat(requests).containsExactly("/muster/where?type=Cart&id=%40pom.xml " + TOKEN);
     }
 
     @Test
-    void the_token_goes_only_where_it_is_needed_and_follows_no_redirect() {
+    void the_token_is_sent_only_when_needed_and_never_to_a_redirect_target() {
         Run.at(url, "members");
         status = 302;
 
@@ -87,7 +87,7 @@ class CtlTest {
     }
 
     @Test
-    void beside_a_node_its_own_variables_say_where_to_ask(@TempDir Path folder) throws IOException {
+    void falls_back_to_the_nodes_environment_variables_for_url_and_token(@TempDir Path folder) throws IOException {
         Path token = Files.writeString(folder.resolve("token"), "\uFEFFsaved-by-an-editor\r\n");
         String port = Integer.toString(server.getAddress().getPort());
 
@@ -101,13 +101,13 @@ class CtlTest {
                         token.toString()),
                 "locks");
 
-        assertThat(run).isEqualTo(new Run(0, "nothing is held or waited for" + System.lineSeparator(), ""));
+        assertThat(run).isEqualTo(new Run(0, "no locks are held or awaited" + System.lineSeparator(), ""));
         assertThat(requests).containsExactly("/muster/locks Bearer saved-by-an-editor");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"hot", "hot --json", "entity Cart a", "events Cart", "events Cart --json", "where Cart a"})
-    void users_text_neither_colours_nor_breaks_a_line(String command) throws IOException {
+    void user_data_cannot_inject_colors_or_line_breaks(String command) throws IOException {
         body = """
                 {"id":%1$s,"shard":1,"next":"","rows":[{"id":%1$s}],"events":[{"id":%1$s,"event":"E","value":%1$s}],
                  "missing":[{"member":"a:1","reason":%1$s}]}""".formatted(new ObjectMapper().writeValueAsString(HARMFUL));
@@ -119,7 +119,7 @@ class CtlTest {
     }
 
     @Test
-    void escaped_json_means_the_same_and_is_ascii_where_the_terminal_is() throws IOException {
+    void escaped_json_keeps_its_meaning_and_is_ascii_on_an_ascii_terminal() throws IOException {
         body = "{\"rows\":[{\"id\":" + new ObjectMapper().writeValueAsString(HARMFUL) + "}]}";
         StringWriter out = new StringWriter();
 
@@ -133,15 +133,15 @@ class CtlTest {
     @CsvSource(delimiter = '|', textBlock = """
             200 | {"rows":[],"missing":[{"member":"a:1","reason":"is silent"}]} | 5 | a:1 is silent
             200 | {"rows":[],"omitted":7}                                       | 5 | 7 more rows
-            200 | {"status":"UP"}                                               | 3 | is no node of Muster
-            200 | <html>                                                        | 3 | not with a page of Muster
+            200 | {"status":"UP"}                                               | 3 | is not a Muster node
+            200 | <html>                                                        | 3 | not from a Muster endpoint
             400 | {"detail":"no such type"}                                     | 2 | no such type
             401 | {"detail":"not the token"}                                    | 4 | not the token
             404 | {"detail":"nothing is served at /muster/locks"}               | 3 | runs an earlier release
             409 | {"detail":"not now"}                                          | 1 | not now
-            502 | Bad Gateway                                                   | 3 | answers 502
+            502 | Bad Gateway                                                   | 3 | returned HTTP 502
             """)
-    void the_exit_code_says_what_kind_of_answer_it_was(int answered, String document, int code, String sentence) {
+    void the_exit_code_reflects_the_kind_of_response(int answered, String document, int code, String sentence) {
         status = answered;
         body = document;
 
@@ -152,24 +152,24 @@ class CtlTest {
     }
 
     @Test
-    void a_member_that_cannot_be_asked_makes_a_status_incomplete_and_not_bad() {
+    void a_member_that_cannot_be_queried_makes_the_status_incomplete_rather_than_unhealthy() {
         body = "{\"healthy\":true,\"rows\":[],\"missing\":[{\"member\":\"a:1\",\"reason\":\"is older\"}]}";
 
         assertThat(Run.at(url, "status").code()).isEqualTo(5);
     }
 
     @Test
-    void an_answer_that_never_ends_is_given_up() {
+    void an_endless_response_times_out() {
         isEndless = true;
 
         Run run = Run.at(url, "members", "--timeout", "1s");
 
-        assertThat(run.err()).contains("did not answer within 1 s");
+        assertThat(run.err()).contains("did not respond within 1 s");
         assertThat(run.code()).isEqualTo(3);
     }
 
     @Test
-    void a_member_that_stays_is_not_reported_as_drained() {
+    void a_member_that_has_not_left_is_not_reported_as_drained() {
         body = "{\"member\":\"a:1\",\"uid\":\"7\",\"rows\":[{\"uid\":\"7\"}]}";
 
         Run run = Run.at(url, "drain", "a:1", "--wait", "1s");
@@ -184,14 +184,14 @@ class CtlTest {
             journal                           | Missing required subcommand
             workflows                         | --stuck
             where Cart                        | Missing required parameter: 'ID'
-            events Cart --since yesterday     | a time must be like 30s
-            events Cart --since 1m --after 3  | give one
+            events Cart --since yesterday     | expected a duration such as 30s
+            events Cart --since 1m --after 3  | cannot be used together
             members --timeout 0               | --timeout must be between
-            members --url file:///pom.xml     | --url must be like
-            locks --token-file target/nothing | there is no token file
-            locks --token-file pom.xml        | must have one word
+            members --url file:///pom.xml     | --url must have the form
+            locks --token-file target/nothing | nothing does not exist
+            locks --token-file pom.xml        | must contain a single word
             """)
-    void arguments_that_make_no_sense_reach_no_node(String command, String sentence) {
+    void invalid_arguments_send_no_request(String command, String sentence) {
         Run run = Run.at(url, command.split(" ", -1));
 
         assertThat(run.err()).contains(sentence);
@@ -200,7 +200,7 @@ class CtlTest {
     }
 
     @Test
-    void no_address_is_guessed() {
-        assertThat(Run.in(Map.of(), "status").err()).contains("say which node to ask");
+    void fails_if_no_url_is_configured() {
+        assertThat(Run.in(Map.of(), "status").err()).contains("no node specified");
     }
 }

@@ -2,8 +2,8 @@ package dev.muster.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.cassandra.BuildServer;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
@@ -16,8 +16,10 @@ class OnCassandraIT extends StoredEntitiesContract {
 
     @Override
     Node.Builder stored(Node.Builder node) throws Exception {
-        CassandraServer.obstacle().ifPresent(Assumptions::abort);
-        return node.cassandra(CassandraServer.DATACENTER, BuildServer.find().address())
+        CassandraServer.findJavaIncompatibility().ifPresent(Assumptions::abort);
+        return node.cassandra(
+                        CassandraServer.DATACENTER,
+                        SharedCassandraServer.findOrStart().address())
                 .settings(Map.of(
                         "muster.persistence.cassandra.schema",
                         "created",
@@ -26,7 +28,7 @@ class OnCassandraIT extends StoredEntitiesContract {
     }
 
     @Test
-    void size_and_backup_are_left_to_the_tools_of_cassandra() {
+    void journal_size_and_backup_refer_to_nodetool() {
         assertThat(run("journal", "size").out()).contains("nodetool tablestats " + keyspace);
         assertThat(run("journal", "backup").err()).contains("nodetool snapshot");
     }

@@ -56,7 +56,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void an_entity_that_is_looked_at_stays_asleep() {
+    void inspecting_an_entity_does_not_activate_it() {
         int activations = Shop.ACTIVATIONS.get();
 
         assertThat(entity("Cart", "asleep").path("state")).hasToString("{\"items\":2,\"last\":\"item 2\"}");
@@ -64,7 +64,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void an_entity_that_is_looked_at_keeps_its_fence() {
+    void inspecting_an_entity_does_not_take_its_journal_fence() {
         EntityRef<Cart> cart = node.entity(Cart.class, "busy");
         EntityRef<Price> price = node.entity(Price.class, "busy");
         add(cart, 1);
@@ -79,7 +79,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void the_state_is_made_of_the_snapshot_and_the_events_after_it_when_earlier_ones_are_deleted() {
+    void the_state_is_rebuilt_from_the_snapshot_when_earlier_events_are_deleted() {
         add(node.entity(Cart.class, "long"), 24);
 
         await().atMost(Shop.PATIENCE).untilAsserted(() -> {
@@ -92,7 +92,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void an_entity_that_could_not_recover_shows_its_events_and_which_one_it_fails_at() {
+    void an_entity_that_cannot_recover_shows_its_events_and_the_one_that_fails() {
         List.of("bread", "fish", "salt")
                 .forEach(item -> node.entity(Cart.class, "broken").await(new Cart.Add(item)));
         Shop.SPOILED.add("fish");
@@ -109,7 +109,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void answers_that_an_entity_remembers_are_no_events() {
+    void stored_replies_are_not_shown_as_events() {
         EntityRef<Cart> cart = node.entity(Cart.class, "once");
         cart.once("first").await(new Cart.Add("tea"));
         cart.once("second").await(new Cart.Add("milk"));
@@ -118,7 +118,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void of_an_erased_entity_nothing_is_shown_and_of_its_next_life_only_that() {
+    void an_erased_entity_shows_nothing_and_its_next_generation_shows_only_new_data() {
         EntityRef<Cart> cart = node.entity(Cart.class, "erased");
         add(cart, 12);
         cart.await(new Cart.Close());
@@ -146,7 +146,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void a_workflow_shows_its_plan_and_how_far_it_is() {
+    void a_workflow_shows_its_plan_and_progress() {
         node.entity(Order.class, "17").await(Order.start(new Order.Plan("ann")));
 
         JsonNode state = entity("Order", "17").path("state");
@@ -156,7 +156,7 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
-    void events_come_whole_over_many_pages_and_not_from_before_the_time_that_is_asked_for() {
+    void events_are_complete_across_pages_and_exclude_those_before_the_start_time() {
         List<String> ids = IntStream.range(0, 520).mapToObj(i -> "many-" + i).toList();
         for (int first = 0; first < ids.size(); first += 10) {
             ids.subList(first, first + 10).stream()

@@ -56,7 +56,7 @@ class ThreeNodesIT {
             nodes = 3,
             setup = Shop.class,
             jvmFlags = {"-Dmuster.downing.local.stable-after=600s", "-Dmuster.downing.local.give-up-after=600s"})
-    void each_command_answers_while_one_of_three_nodes_is_stopped(Cluster cluster) {
+    void each_command_responds_while_one_of_three_nodes_is_paused(Cluster cluster) {
         fill(cluster);
         String thirdsPages = third.call(node -> node.webAddress().toString());
         expect("status", 0, "test is healthy: 3 of 3 members are ready");
@@ -71,7 +71,7 @@ class ThreeNodesIT {
         third.pause();
         whileOneStandsStill();
         Run direct = Run.at(thirdsPages, "status", "--timeout", "1s");
-        assertThat(direct.err()).contains("did not answer within 1 s");
+        assertThat(direct.err()).contains("did not respond within 1 s");
         assertThat(direct.code()).isEqualTo(3);
 
         third.kill();
@@ -89,7 +89,7 @@ class ThreeNodesIT {
     private void whileOneStandsStill() {
         String silent = "muster ctl: " + third.address() + " did not answer within 3 s";
         String unreachable = third.address() + " is unreachable";
-        expect("status", 1, "NOT healthy: 2 of 3 members say that they are ready; " + unreachable, silent);
+        expect("status", 1, "NOT healthy: 2 of 3 members report that they are ready; " + unreachable, silent);
         List<Runnable> commands = List.of(
                 () -> expect(
                         "members --json",
@@ -97,7 +97,8 @@ class ThreeNodesIT {
                         run -> assertThat(run.column("reachable")).containsExactlyInAnyOrder("true", "true", "false")),
                 () -> expect("shards", 5, second.address(), silent),
                 () -> expect("hot Bell", 5, second.address(), silent),
-                () -> expect("decisions", 5, "no member has downed another, as far as members have said", silent),
+                () -> expect(
+                        "decisions", 5, "no member has been downed, according to the members that responded", silent),
                 () -> expect("locks", 5, "of-n2", "waits", silent),
                 () -> expect("workflows --stuck", 1, "no address for n2", silent),
                 () -> expect("log debug com.example", 5, second.address(), "DEBUG", silent),
@@ -106,9 +107,9 @@ class ThreeNodesIT {
                 () -> expect("where Price " + price, 0, " on " + second.address()),
                 () -> expect("entity Cart " + onThird, 0, "\"last\" : \"tea\""),
                 () -> expect("events Cart --since 1h", 0, onThird + " #1  Added {\"item\":\"tea\"}"),
-                () -> expect("journal size", 0, "journal.db] has"),
+                () -> expect("journal size", 0, "journal.db] uses"),
                 () -> expect("journal backup", 0, "backups", "events of"),
-                () -> expect("drain " + second.address(), 1, "is not drained: " + unreachable));
+                () -> expect("drain " + second.address(), 1, "was not drained: " + unreachable));
         commands.stream()
                 .map(command -> CompletableFuture.runAsync(command, task -> new Thread(task).start()))
                 .toList()
@@ -130,16 +131,16 @@ class ThreeNodesIT {
         expect("workflows --stuck", 1, "no address for n2");
         expect("entity Cart " + onThird, 0, "\"last\" : \"tea\"");
         expect("events Cart --since 1h", 0, onThird + " #1");
-        expect("journal size", 0, "journal.db] has");
+        expect("journal size", 0, "journal.db] uses");
         expect("journal backup", 0, "events of");
         expect("log inherit com.example --member " + second.address(), 0, "INHERIT");
         assertThat(List.of(isDebugged(first), isDebugged(second))).containsExactly(true, false);
-        expect("drain " + third.address(), 2, "must name one of the members");
+        expect("drain " + third.address(), 2, "must match exactly one of the members");
     }
 
     @Test
     @Tag("slow")
-    void a_drained_process_ends_with_exit_code_0_whatever_threads_it_has(@TempDir Path data) throws Exception {
+    void a_drained_process_exits_with_code_0_even_if_other_threads_are_running(@TempDir Path data) throws Exception {
         Path log = data.resolve("log");
         Process node = Run.java("-cp", System.getProperty("java.class.path"), Shop.class.getName(), data.toString())
                 .redirectErrorStream(true)
@@ -151,7 +152,7 @@ class ThreeNodesIT {
             expect("drain 127.0.0.1 --force --timeout 2m", 0, "127.0.0.1:");
 
             assertThat(node.waitFor(2, TimeUnit.MINUTES)).isTrue();
-            assertThat(Files.readString(log)).contains("muster: an operator has drained this node");
+            assertThat(Files.readString(log)).contains("muster: this node was drained by an operator");
             assertThat(node.exitValue()).isZero();
         } finally {
             node.destroyForcibly();

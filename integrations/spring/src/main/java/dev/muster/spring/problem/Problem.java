@@ -33,12 +33,12 @@ import org.springframework.http.HttpStatus;
  * exception is the reason of a rejection, which an entity writes for its caller. Status 503 invites a retry, so it is used only if nothing was done.
  */
 record Problem(int status, Outcome outcome, String detail, Throwable failure) {
-    private static final Logger log = OneLineLogger.of(Problem.class);
-    private static final int MAX_WRAPPERS = 16;
+    private static final Logger LOG = OneLineLogger.of(Problem.class);
+    private static final int MAX_UNWRAP_DEPTH = 16;
     private static final int MAX_REASON_CHARS = 1000;
 
     /** A workflow appends its status to a rejection, and the status may quote the exception of a failed step. */
-    private static final String WORKFLOW_STATUS = ": " + WorkflowStatus.class.getSimpleName() + "[";
+    private static final String WORKFLOW_STATUS_MARKER = ": " + WorkflowStatus.class.getSimpleName() + "[";
 
     /** What became of the call that failed. */
     enum Outcome {
@@ -58,7 +58,7 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
      */
     static @Nullable Problem of(Throwable thrown) {
         Throwable failure = thrown;
-        for (int depth = 0; depth < MAX_WRAPPERS; depth++) {
+        for (int depth = 0; depth < MAX_UNWRAP_DEPTH; depth++) {
             Throwable cause = failure.getCause();
             if (cause == null || !(failure instanceof CompletionException || failure instanceof ExecutionException)) {
                 return classify(failure);
@@ -70,8 +70,8 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
 
     private static @Nullable Problem classify(Throwable failure) {
         if (failure instanceof RequestRejected) {
-            return notApplied(409, reason(failure), failure);
-        } else if (failure instanceof NotCaughtUp behind && behind.isLost()) {
+            return notApplied(409, rejectionReason(failure), failure);
+        } else if (failure instanceof NotCaughtUp notCaughtUp && notCaughtUp.isLost()) {
             return notApplied(409, "Data that this session has seen is lost. Start a new session.", failure);
         } else if (failure instanceof TooLarge tooLarge) {
             return notApplied(413, "A key or value is larger than " + tooLarge.most() + " bytes.", failure);
@@ -85,14 +85,14 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
         } else if (failure instanceof WrongType) {
             return notApplied(500, "The operation failed because of an internal error.", failure);
         } else if (failure instanceof RequestForgotten) {
-            return unknown(410, "The idempotency key has expired.", failure);
+            return unknownOutcome(410, "The idempotency key has expired.", failure);
         } else if (failure instanceof WriteFailed) {
-            return unknown(502, "The store did not confirm the write.", failure);
+            return unknownOutcome(502, "The store did not confirm the write.", failure);
         } else if (failure instanceof AskTimeout || failure instanceof LevelNotReached) {
-            return unknown(504, "The operation was not confirmed in time.", failure);
+            return unknownOutcome(504, "The operation was not confirmed in time.", failure);
         } else if (failure instanceof EntityException) {
             // EntityFailed and UnserializableMessage can also occur after a write, while the reply is made.
-            return unknown(500, "The operation failed because of an internal error.", failure);
+            return unknownOutcome(500, "The operation failed because of an internal error.", failure);
         }
         return null;
     }
@@ -101,14 +101,14 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
         return new Problem(status, Outcome.NOT_APPLIED, detail, failure);
     }
 
-    private static Problem unknown(int status, String detail, Throwable failure) {
+    private static Problem unknownOutcome(int status, String detail, Throwable failure) {
         return new Problem(
                 status, Outcome.UNKNOWN, detail + " The operation may or may not have taken effect.", failure);
     }
 
-    private static String reason(Throwable rejection) {
+    private static String rejectionReason(Throwable rejection) {
         String reason = Objects.requireNonNullElse(rejection.getMessage(), "The request was rejected.");
-        int statusIndex = reason.indexOf(WORKFLOW_STATUS);
+        int statusIndex = reason.indexOf(WORKFLOW_STATUS_MARKER);
         return reason.substring(0, Math.min(statusIndex < 0 ? reason.length() : statusIndex, MAX_REASON_CHARS));
     }
 
@@ -138,11 +138,11 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     /** Logs the failure, which the web server no longer sees. Rejections and back-pressure are normal and may be frequent. */
     void log(String method, String path) {
         if (status == 500 || status == 502) {
-            log.error("Responding with {} to [{} {}]", status, method, path, failure);
+            LOG.error("Responding with {} to [{} {}]", status, method, path, failure);
         } else if (outcome == Outcome.UNKNOWN) {
-            log.warn("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());
+            LOG.warn("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());
         } else {
-            log.debug("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());
+            LOG.debug("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());
         }
     }
 }

@@ -17,26 +17,26 @@ import java.util.stream.Collectors;
 
 /** Writes what editors complete {@code application.yml} from. The build runs it, so that the settings are described in one place. */
 final class CompletionMetadata {
-    private static final Map<String, Object> PAGES = Map.of(
+    private static final Map<String, Object> PAGES_PROPERTY = Map.of(
             "name",
             "management.muster.pages.enabled",
             "type",
-            Kind.SWITCH.javaType(),
+            PropertyType.BOOLEAN_FLAG.javaType(),
             "description",
-            "Whether the management port serves the console, the admin API and /metrics of the node."
-                    + " By default it does if it is not the port of the application.");
+            "Whether the management port serves the node's console, admin API and /metrics. Enabled "
+                    + "by default if the management port differs from the application's port.");
 
-    private static final Map<String, Object> PROBLEM_DETAILS = Map.of(
+    private static final Map<String, Object> PROBLEM_DETAILS_PROPERTY = Map.of(
             "name",
             "spring.muster.problem-details.enabled",
             "type",
-            Kind.SWITCH.javaType(),
+            PropertyType.BOOLEAN_FLAG.javaType(),
             "defaultValue",
             true,
             "description",
             "Whether Muster failures that the application does not handle become RFC 9457 problem responses.");
 
-    private static final Map<String, List<String>> CHOICES = new TreeMap<>(Map.of(
+    private static final Map<String, List<String>> VALUE_HINTS = new TreeMap<>(Map.of(
             "muster.profile", List.of("local", "lan"),
             "muster.store", List.of("sqlite", "cassandra"),
             "muster.discovery.method", List.of("seeds", "dns", "file")));
@@ -45,16 +45,16 @@ final class CompletionMetadata {
 
     /** Takes the path of the file. */
     public static void main(String[] arguments) throws IOException {
-        Config defaults = Defaults.read();
-        List<Map<String, Object>> properties = new ArrayList<>(List.of(PAGES, PROBLEM_DETAILS));
-        Defaults.below("muster", defaults)
+        Config defaults = ReferenceDefaults.load();
+        List<Map<String, Object>> properties = new ArrayList<>(List.of(PAGES_PROPERTY, PROBLEM_DETAILS_PROPERTY));
+        ReferenceDefaults.settingsUnder("muster", defaults)
                 .forEach((key, value) -> properties.add(Map.of(
                         "name", key,
-                        "type", Kind.of(value).javaType(),
-                        "defaultValue", asInBoot(value),
-                        "description", description(defaults, key))));
+                        "type", PropertyType.of(value).javaType(),
+                        "defaultValue", toBootValue(value),
+                        "description", findDescription(defaults, key))));
         List<Map<String, Object>> hints = new ArrayList<>();
-        CHOICES.forEach((key, choices) -> hints.add(Map.of(
+        VALUE_HINTS.forEach((key, choices) -> hints.add(Map.of(
                 "name",
                 key,
                 "values",
@@ -65,40 +65,41 @@ final class CompletionMetadata {
                         .render(ConfigRenderOptions.concise().setFormatted(true)));
     }
 
-    private static Object asInBoot(ConfigValue value) {
-        return switch (Kind.of(value)) {
-            case SWITCH -> value.atKey("value").getBoolean("value");
-            case DURATION, SIZE -> Kind.written(value).replace(" ", "").replace("iB", "B");
-            case LIST, WHOLE_NUMBER, FRACTION, TEXT -> value.unwrapped();
+    private static Object toBootValue(ConfigValue value) {
+        return switch (PropertyType.of(value)) {
+            case BOOLEAN_FLAG -> value.atKey("value").getBoolean("value");
+            case DURATION, SIZE ->
+                PropertyType.sourceText(value).replace(" ", "").replace("iB", "B");
+            case LIST, INTEGER, DECIMAL, TEXT -> value.unwrapped();
         };
     }
 
     /** The comment of a key, or of the lines just above it, or else of its block. The profiles lan and wan are described at local. */
-    private static String description(Config defaults, String key) {
+    private static String findDescription(Config defaults, String key) {
         int dot = key.lastIndexOf('.');
         if (dot < 0) {
             return "";
         }
-        String described = key.replaceFirst("\\.(lan|wan)\\.", ".local.");
-        if (!described.equals(key) && defaults.hasPath(described)) {
-            return description(defaults, described);
+        String localProfileKey = key.replaceFirst("\\.(lan|wan)\\.", ".local.");
+        if (!localProfileKey.equals(key) && defaults.hasPath(localProfileKey)) {
+            return findDescription(defaults, localProfileKey);
         }
         String block = key.substring(0, dot);
-        String comment = comment(defaults.getValue(key), defaults.getObject(block));
-        return comment.isEmpty() ? description(defaults, block) : comment;
+        String comment = findComment(defaults.getValue(key), defaults.getObject(block));
+        return comment.isEmpty() ? findDescription(defaults, block) : comment;
     }
 
-    private static String comment(ConfigValue value, ConfigObject block) {
+    private static String findComment(ConfigValue value, ConfigObject block) {
         if (!value.origin().comments().isEmpty()) {
             return value.origin().comments().stream().map(String::strip).collect(Collectors.joining(" "));
         }
         return block.keySet().stream()
                 .map(block::get)
-                .filter(other ->
-                        Objects.equals(other.origin().url(), value.origin().url())
-                                && other.origin().lineNumber() == value.origin().lineNumber() - 1)
+                .filter(sibling -> Objects.equals(
+                                sibling.origin().url(), value.origin().url())
+                        && sibling.origin().lineNumber() == value.origin().lineNumber() - 1)
                 .findFirst()
-                .map(above -> comment(above, block))
+                .map(previousLine -> findComment(previousLine, block))
                 .orElse("");
     }
 }

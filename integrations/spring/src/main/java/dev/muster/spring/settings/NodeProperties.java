@@ -26,13 +26,13 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** Reads the settings of a node, and of Cassandra's driver, from the properties of an application, by Boot's rules for names and for which source wins. */
 public final class NodeProperties {
-    private static final List<String> ROOTS = List.of("muster", "datastax-java-driver");
+    private static final List<String> ROOT_PREFIXES = List.of("muster", "datastax-java-driver");
 
     /** The node warns of a variable whose setting has a value from any other origin. */
     private static final String VARIABLE_ORIGIN = "environment variables";
 
     /** What Kubernetes puts into MUSTER_PORT for a service that is called muster. */
-    private static final Pattern SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
+    private static final Pattern KUBERNETES_SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
 
     private final List<ConfigurationPropertySource> sources = new ArrayList<>();
     private final Map<ConfigurationPropertyName, Setting> settings = new LinkedHashMap<>();
@@ -40,41 +40,44 @@ public final class NodeProperties {
 
     private NodeProperties(Environment environment) {
         placeholders = new PropertySourcesPlaceholdersResolver(environment);
-        Config defaults = Defaults.read();
-        ROOTS.forEach(root -> Defaults.below(root, defaults).forEach((key, value) -> add(key, Kind.of(value))));
-        DriverOptions.in(defaults).forEach((key, type) -> add(key, Kind.of(type)));
+        Config defaults = ReferenceDefaults.load();
+        ROOT_PREFIXES.forEach(root -> ReferenceDefaults.settingsUnder(root, defaults)
+                .forEach((key, value) -> registerSetting(key, PropertyType.of(value))));
+        DriverOptions.listAll(defaults).forEach((key, valueType) -> registerSetting(key, PropertyType.of(valueType)));
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             // The node itself refuses variables that set nothing, and knows those that only seem to be its own.
             if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource) {
-                sources.add(source.filter(name -> !isOfService(source.getConfigurationProperty(name))));
+                sources.add(source.filter(name -> !isKubernetesServiceAddress(source.getConfigurationProperty(name))));
             } else {
                 sources.add(source);
-                addOthersOf(source);
+                registerUnknownKeys(source);
             }
         }
     }
 
     /** What the application sets, by the keys of the node. Keys that do not exist are among them: it is the node that refuses those. */
     public static Map<String, Object> of(Environment environment) {
-        return new NodeProperties(environment).read();
+        return new NodeProperties(environment).readValues();
     }
 
-    private void add(String key, Kind kind) {
-        settings.putIfAbsent(ConfigurationPropertyName.adapt(key, '.'), new Setting(key, kind));
+    private void registerSetting(String key, PropertyType type) {
+        settings.putIfAbsent(ConfigurationPropertyName.adapt(key, '.'), new Setting(key, type));
     }
 
-    private static boolean isOfService(@Nullable ConfigurationProperty property) {
+    private static boolean isKubernetesServiceAddress(@Nullable ConfigurationProperty property) {
         return property != null
-                && SERVICE_ADDRESS.matcher(property.getValue().toString()).matches();
+                && KUBERNETES_SERVICE_ADDRESS
+                        .matcher(property.getValue().toString())
+                        .matches();
     }
 
-    private void addOthersOf(ConfigurationPropertySource source) {
+    private void registerUnknownKeys(ConfigurationPropertySource source) {
         if (source instanceof IterableConfigurationPropertySource names) {
             names.stream()
-                    .filter(name -> ROOTS.stream()
+                    .filter(name -> ROOT_PREFIXES.stream()
                             .anyMatch(root -> ConfigurationPropertyName.of(root).isAncestorOf(name)))
                     .filter(name -> !isEmptyBlock(name, source.getConfigurationProperty(name)))
-                    .forEach(name -> add(keyOf(name), Kind.TEXT));
+                    .forEach(name -> registerSetting(toSettingKey(name), PropertyType.TEXT));
         }
     }
 
@@ -86,7 +89,7 @@ public final class NodeProperties {
     }
 
     /** Without the index of a list, which is {@code [0]} to Boot and {@code .0} to the driver. */
-    private static String keyOf(ConfigurationPropertyName name) {
+    private static String toSettingKey(ConfigurationPropertyName name) {
         List<String> elements = new ArrayList<>();
         for (int i = 0; i < name.getNumberOfElements() && !name.isNumericIndex(i); i++) {
             elements.add(name.getElement(i, Form.DASHED));
@@ -94,10 +97,10 @@ public final class NodeProperties {
         return String.join(".", elements).replaceFirst("\\.[0-9]+$", "");
     }
 
-    private Map<String, Object> read() {
+    private Map<String, Object> readValues() {
         Map<String, Object> values = new TreeMap<>();
         settings.forEach((name, setting) -> {
-            Object value = valueOf(name, setting.kind());
+            Object value = resolveValue(name, setting.type());
             if (value != null) {
                 values.put(setting.key(), value);
             }
@@ -105,12 +108,13 @@ public final class NodeProperties {
         return values;
     }
 
-    private @Nullable Object valueOf(ConfigurationPropertyName name, Kind kind) {
+    private @Nullable Object resolveValue(ConfigurationPropertyName name, PropertyType type) {
         for (ConfigurationPropertySource source : sources) {
             ConfigurationProperty property = source.getConfigurationProperty(name);
             Object value;
-            if (property != null && !(kind == Kind.LIST && isOfDriver(name))) {
-                value = kind.translate(requireNonNullElse(placeholders.resolvePlaceholders(property.getValue()), ""));
+            if (property != null && !(type == PropertyType.LIST && isDriverSetting(name))) {
+                value = type.toMusterSyntax(
+                        requireNonNullElse(placeholders.resolvePlaceholders(property.getValue()), ""));
             } else if (property != null || source.getConfigurationProperty(name.append("[0]")) != null) {
                 value = new Binder(List.of(source), placeholders)
                         .bind(name, Bindable.listOf(String.class))
@@ -126,9 +130,9 @@ public final class NodeProperties {
     }
 
     /** The node reads a list of its own from a text, in more ways than Boot does; the driver does not. */
-    private static boolean isOfDriver(ConfigurationPropertyName name) {
+    private static boolean isDriverSetting(ConfigurationPropertyName name) {
         return !name.getElement(0, Form.DASHED).equals("muster");
     }
 
-    private record Setting(String key, Kind kind) {}
+    private record Setting(String key, PropertyType type) {}
 }

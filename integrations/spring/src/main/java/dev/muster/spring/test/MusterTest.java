@@ -28,7 +28,7 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 @BootstrapWith(SpringBootTestContextBootstrapper.class)
 @ExtendWith(SpringExtension.class)
 @OverrideAutoConfiguration(enabled = false)
-@ContextCustomizerFactories(Slice.class)
+@ContextCustomizerFactories(MusterTestSlice.class)
 @ImportAutoConfiguration(MusterAutoConfiguration.class)
 @AutoConfigureTestNode
 public @interface MusterTest {}

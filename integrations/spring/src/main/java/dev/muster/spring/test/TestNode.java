@@ -12,7 +12,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** What {@link AutoConfigureTestNode} adds. As an auto-configuration it comes after the customizers of the application. */
 final class TestNode implements NodeCustomizer, DisposableBean {
-    private static final Map<String, Object> ALONE = Map.of(
+    private static final Map<String, Object> ISOLATION_SETTINGS = Map.of(
             "muster.cluster-name", "test",
             "muster.discovery.method", "seeds",
             "muster.downing.strategy", "keep-majority",
@@ -23,26 +23,26 @@ final class TestNode implements NodeCustomizer, DisposableBean {
             "muster.web-port", -1,
             "muster.web-token-file", "");
 
-    private final Path folder;
+    private final Path dataDirectory;
 
     TestNode() throws IOException {
-        folder = Files.createTempDirectory("muster-test-");
+        dataDirectory = Files.createTempDirectory("muster-test-");
     }
 
     @Override
-    public void customize(Node.Builder node) {
-        node.settings(ALONE)
+    public void customize(Node.Builder builder) {
+        builder.settings(ISOLATION_SETTINGS)
                 .host("127.0.0.1")
                 .port(0)
                 .bind("", -1)
                 .seeds()
                 .initialNodes(0)
                 .profile(Profile.LOCAL)
-                .data(folder);
+                .data(dataDirectory);
     }
 
     @Override
     public void destroy() throws IOException {
-        FileSystemUtils.deleteRecursively(folder);
+        FileSystemUtils.deleteRecursively(dataDirectory);
     }
 }

@@ -26,7 +26,7 @@ public final class PageRequests {
 
     /** Returns whether the pages will answer the request. */
     public static boolean isForPages(HttpServletRequest request) {
-        return mappingFor(request) != null;
+        return findPagesMapping(request) != null;
     }
 
     /** Returns whether the pages will answer the request, and it carries the node's token. */
@@ -35,27 +35,31 @@ public final class PageRequests {
         if (authorization == null) {
             return false;
         }
-        PagesMapping pages = mappingFor(request);
+        PagesMapping pages = findPagesMapping(request);
         return pages != null && pages.acceptsToken(authorization);
     }
 
-    private static @Nullable PagesMapping mappingFor(HttpServletRequest request) {
+    private static @Nullable PagesMapping findPagesMapping(HttpServletRequest request) {
         // A separate management port has its own servlet context, and a child application context.
         ApplicationContext context = WebApplicationContextUtils.getWebApplicationContext(request.getServletContext());
-        if (context == null || !context.containsLocalBean(PagesMapping.BEAN_NAME) || !isForDispatcher(request)) {
+        if (context == null
+                || !context.containsLocalBean(PagesMapping.BEAN_NAME)
+                || !targetsDispatcherServlet(request)) {
             return null;
         }
         PagesMapping pages = context.getBean(PagesMapping.BEAN_NAME, PagesMapping.class);
-        HttpServletRequest trial = new TrialRequest(request);
+        HttpServletRequest trialRequest = new TrialRequest(request);
         try {
-            return pages.getHandler(trial) != null && !isTakenBefore(pages, context, trial) ? pages : null;
-        } catch (Exception refused) {
+            return pages.getHandler(trialRequest) != null && !hasEarlierHandler(pages, context, trialRequest)
+                    ? pages
+                    : null;
+        } catch (Exception mappingFailure) {
             // For example, a controller has the path but not the method. The dispatcher will stop there, too.
             return null;
         }
     }
 
-    private static boolean isTakenBefore(PagesMapping pages, ApplicationContext context, HttpServletRequest request)
+    private static boolean hasEarlierHandler(PagesMapping pages, ApplicationContext context, HttpServletRequest request)
             throws Exception {
         List<HandlerMapping> mappings =
                 new ArrayList<>(context.getBeansOfType(HandlerMapping.class).values());
@@ -68,7 +72,7 @@ public final class PageRequests {
         return false;
     }
 
-    private static boolean isForDispatcher(HttpServletRequest request) {
+    private static boolean targetsDispatcherServlet(HttpServletRequest request) {
         ServletRegistration servlet = request.getServletContext()
                 .getServletRegistration(request.getHttpServletMapping().getServletName());
         // Only MockMvc has no registrations, and it has no other servlets.
@@ -79,7 +83,7 @@ public final class PageRequests {
 
     /** Keeps the attributes that handler mappings set away from the real request. */
     private static final class TrialRequest extends HttpServletRequestWrapper {
-        private final Map<String, @Nullable Object> changed = new HashMap<>();
+        private final Map<String, @Nullable Object> attributeOverrides = new HashMap<>();
 
         TrialRequest(HttpServletRequest request) {
             super(request);
@@ -87,17 +91,17 @@ public final class PageRequests {
 
         @Override
         public @Nullable Object getAttribute(String name) {
-            return changed.containsKey(name) ? changed.get(name) : super.getAttribute(name);
+            return attributeOverrides.containsKey(name) ? attributeOverrides.get(name) : super.getAttribute(name);
         }
 
         @Override
         public void setAttribute(String name, @Nullable Object value) {
-            changed.put(name, value);
+            attributeOverrides.put(name, value);
         }
 
         @Override
         public void removeAttribute(String name) {
-            changed.put(name, null);
+            attributeOverrides.put(name, null);
         }
     }
 }

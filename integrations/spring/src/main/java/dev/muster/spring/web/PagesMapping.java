@@ -1,9 +1,9 @@
 package dev.muster.spring.web;
 
 import dev.muster.runtime.Node;
-import dev.muster.runtime.web.Token;
 import dev.muster.runtime.web.TokenVerifier;
 import dev.muster.runtime.web.WebResponse;
+import dev.muster.runtime.web.WebToken;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.Map;
@@ -24,20 +24,20 @@ final class PagesMapping implements HandlerMapping, Ordered {
     private static final Pattern PATHS = Pattern.compile("/(live|ready|metrics|decisions|console(/.*)?|muster/.*)");
 
     private final Node node;
-    private final Admission admission;
-    private final TokenVerifier token;
+    private final PageAccessPolicy accessPolicy;
+    private final TokenVerifier tokenVerifier;
     private final Predicate<String> isStaticFile;
 
     PagesMapping(Node node, Predicate<String> isStaticFile) {
         this.node = node;
-        this.admission = new Admission(node.settings().web());
-        this.token =
-                new TokenVerifier(Token.in(node.system().settings().config().getString("muster.web-token-file")));
+        this.accessPolicy = new PageAccessPolicy(node.settings().web());
+        this.tokenVerifier = new TokenVerifier(
+                WebToken.fromFile(node.system().settings().config().getString("muster.web-token-file")));
         this.isStaticFile = isStaticFile;
     }
 
     boolean acceptsToken(String authorization) {
-        return token.accepts(authorization);
+        return tokenVerifier.accepts(authorization);
     }
 
     /** Behind controllers, and just before static files, whose mapping takes every path. */
@@ -63,19 +63,20 @@ final class PagesMapping implements HandlerMapping, Ordered {
         if (!PATHS.matcher(path).matches() || isStaticFile.test(path)) {
             return null;
         }
-        HttpRequestHandler handler = (filtered, response) -> serve(new ServletExchange(filtered, response, path));
+        HttpRequestHandler handler =
+                (filteredRequest, response) -> serve(new ServletExchange(filteredRequest, response, path));
         return new HandlerExecutionChain(handler);
     }
 
     private void serve(ServletExchange exchange) throws IOException {
-        Optional<String> refusal = admission.refusal(
+        Optional<String> rejection = accessPolicy.findRejectionReason(
                 exchange.request().getLocalAddr(), exchange.header("Host").orElse(""));
-        if (refusal.isEmpty()) {
+        if (rejection.isEmpty()) {
             node.pages().serve(exchange);
             return;
         }
-        WebResponse answer = WebResponse.problem(403, refusal.get());
-        exchange.respond(answer.status(), Map.of("Content-Type", answer.contentType()), answer.body().length)
-                .write(answer.body());
+        WebResponse problem = WebResponse.problem(403, rejection.get());
+        exchange.respond(problem.status(), Map.of("Content-Type", problem.contentType()), problem.body().length)
+                .write(problem.body());
     }
 }

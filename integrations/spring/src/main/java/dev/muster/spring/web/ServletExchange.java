@@ -38,15 +38,15 @@ record ServletExchange(HttpServletRequest request, HttpServletResponse response,
         response.setStatus(status);
         headers.forEach(response::setHeader);
         if (bodyBytes == STREAM) {
-            return new LeftOpen(response.getOutputStream());
+            return new NonClosingOutputStream(response.getOutputStream());
         }
         response.setContentLengthLong(bodyBytes);
         return response.getOutputStream();
     }
 
     /** The thread of an event stream ends by an interrupt, and would break the connection if it wrote the end. The container's thread does. */
-    private static final class LeftOpen extends FilterOutputStream {
-        LeftOpen(OutputStream body) {
+    private static final class NonClosingOutputStream extends FilterOutputStream {
+        NonClosingOutputStream(OutputStream body) {
             super(body);
         }
 

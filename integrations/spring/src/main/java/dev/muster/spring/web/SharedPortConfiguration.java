@@ -27,31 +27,33 @@ import org.springframework.web.servlet.resource.ResourceHttpRequestHandler;
 @ConditionalOnBean(Node.class)
 @ConditionalOnBooleanProperty("management.muster.pages.enabled")
 final class SharedPortConfiguration {
-    private static final PathMatcher PATTERNS = new AntPathMatcher();
+    private static final PathMatcher PATH_MATCHER = new AntPathMatcher();
 
     @Bean(PagesMapping.BEAN_NAME)
     PagesMapping musterPagesMapping(
             Node node, @Qualifier("resourceHandlerMapping") ObjectProvider<HandlerMapping> staticFiles) {
         return new PagesMapping(
                 node,
-                path -> staticFiles.getIfAvailable() instanceof SimpleUrlHandlerMapping files && has(files, path));
+                path -> staticFiles.getIfAvailable() instanceof SimpleUrlHandlerMapping files
+                        && hasStaticFile(files, path));
     }
 
-    private static boolean has(SimpleUrlHandlerMapping files, String path) {
+    private static boolean hasStaticFile(SimpleUrlHandlerMapping files, String path) {
         // The answer must not tell which files there are elsewhere.
         if (path.contains("..") || path.contains("%")) {
             return false;
         }
         return files.getUrlMap().entrySet().stream()
-                .anyMatch(mapping -> PATTERNS.match(mapping.getKey(), path)
+                .anyMatch(mapping -> PATH_MATCHER.match(mapping.getKey(), path)
                         && mapping.getValue() instanceof ResourceHttpRequestHandler handler
-                        && isIn(handler.getLocations(), PATTERNS.extractPathWithinPattern(mapping.getKey(), path)));
+                        && existsInAny(
+                                handler.getLocations(), PATH_MATCHER.extractPathWithinPattern(mapping.getKey(), path)));
     }
 
-    private static boolean isIn(List<Resource> folders, String file) {
-        return folders.stream().anyMatch(folder -> {
+    private static boolean existsInAny(List<Resource> locations, String file) {
+        return locations.stream().anyMatch(location -> {
             try {
-                return folder.createRelative(file).isReadable();
+                return location.createRelative(file).isReadable();
             } catch (IOException e) {
                 return false;
             }

@@ -82,7 +82,7 @@ class ProblemTest {
     }
 
     @Test
-    void an_exception_of_the_application_is_left_alone_whatever_its_cause() {
+    void an_application_exception_is_not_mapped_whatever_its_cause() {
         assertThat(Problem.of(new IllegalStateException(new Overloaded("full"))))
                 .isNull();
     }

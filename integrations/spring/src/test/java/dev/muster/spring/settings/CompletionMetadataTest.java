@@ -37,7 +37,7 @@ class CompletionMetadataTest {
     }
 
     @Test
-    void it_has_the_keys_of_the_reference_files_and_those_of_the_starter() {
+    void lists_the_keys_of_the_reference_files_and_of_the_starter() {
         assertThat(properties.keySet().stream()
                         .filter(key -> !key.equals("management.muster.pages.enabled")
                                 && !key.equals("spring.muster.problem-details.enabled")))
@@ -48,7 +48,7 @@ class CompletionMetadataTest {
     }
 
     @Test
-    void each_default_is_that_of_the_reference_files_as_boot_would_read_it() {
+    void defaults_match_the_reference_files_in_spring_boot_syntax() {
         REFERENCE.entrySet().forEach(setting -> {
             String key = setting.getKey();
             Object shown = properties.get(key).getDefaultValue();

@@ -41,12 +41,12 @@ class NodePropertiesTest {
                 "muster.sedes: [a, b]                       | {muster.sedes=[a, b]}",
                 "server.port: 1                             | {}"
             })
-    void values_are_read_as_boot_reads_them(String yaml, String expected) throws IOException {
+    void values_follow_the_binding_rules_of_spring_boot(String yaml, String expected) throws IOException {
         assertThat(read(yaml, Map.of())).hasToString(expected);
     }
 
     @Test
-    void lists_are_lists_also_for_the_driver_which_reads_none_from_a_text() throws IOException {
+    void lists_are_bound_as_lists_for_the_driver_which_cannot_parse_them_from_strings() throws IOException {
         String yaml = """
                 muster.durableKeys: [a, "b,c"]
                 datastax-java-driver:
@@ -85,14 +85,14 @@ class NodePropertiesTest {
     }
 
     @Test
-    void variables_that_are_no_settings_are_left_to_the_node() throws IOException {
+    void unknown_variables_are_left_for_the_node_to_check() throws IOException {
         Map<String, Object> variables = Map.of("MUSTER_PORT", "tcp://10.0.0.1:7355", "MUSTER_HOME", "/opt/muster");
 
         assertThat(read("muster.port: 7355", variables)).isEqualTo(Map.of("muster.port", "7355"));
     }
 
     @Test
-    void a_list_may_be_numbered_with_dots() {
+    void list_elements_can_be_indexed_with_dots() {
         ConfigurableEnvironment environment = new AbstractEnvironment() {};
         environment
                 .getPropertySources()

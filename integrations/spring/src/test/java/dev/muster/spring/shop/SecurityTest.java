@@ -69,7 +69,7 @@ class SecurityTest {
         @Test
         void a_login_does_not_replace_the_token() {
             assertThat(send(login(shop.management("/muster/locks"), "operator")).body())
-                    .contains("this needs the token");
+                    .contains("this route requires the token");
         }
 
         @Test
@@ -78,7 +78,7 @@ class SecurityTest {
         }
 
         @Test
-        void the_token_opens_nothing_else() {
+        void the_token_grants_no_access_to_other_paths() {
             assertThat(status(bearer(shop.management("/actuator"), TOKEN))).isEqualTo(401);
             assertThat(status(bearer(shop.application("/decisions"), TOKEN))).isEqualTo(401);
             assertThat(status(bearer(shop.application("/muster/status"), TOKEN)))
@@ -116,7 +116,7 @@ class SecurityTest {
 
         @ParameterizedTest
         @ValueSource(strings = {"/shop/decisions", "/shop/console/own.txt", "/shop/muster/servlet"})
-        void the_application_keeps_its_rules_for_its_own_handlers_at_paths_of_the_pages(String path) {
+        void application_handlers_at_muster_paths_keep_the_applications_security_rules(String path) {
             assertThat(status(bearer(shop.application(path), TOKEN))).isEqualTo(401);
             assertThat(status(login(shop.application(path), "customer"))).isEqualTo(200);
         }

@@ -39,7 +39,7 @@ class SeparatePortTest {
     }
 
     @Test
-    void the_pages_are_on_the_management_port_and_not_on_that_of_the_application() {
+    void endpoints_are_served_on_the_management_port_and_not_the_application_port() {
         assertThat(send(shop.management("/metrics")).body()).contains("muster_lease_seconds");
         assertThat(send(shop.management("/muster/status")).body()).contains("shop");
         assertThat(send(shop.management("/console")).body()).contains("<html");
@@ -49,7 +49,7 @@ class SeparatePortTest {
     }
 
     @Test
-    void a_request_by_a_foreign_name_gets_no_page() throws IOException {
+    void a_request_with_an_unknown_host_name_is_rejected() throws IOException {
         URI address = shop.management("/").build().uri();
         try (Socket socket = new Socket(address.getHost(), address.getPort())) {
             socket.getOutputStream()
@@ -65,7 +65,7 @@ class SeparatePortTest {
     }
 
     @Test
-    void the_application_is_ready_only_while_both_it_and_its_node_are() {
+    void readiness_requires_both_the_application_and_the_node_to_be_ready() {
         AtomicReference<Optional<String>> fault = new AtomicReference<>(Optional.of("not yet"));
         shop.node().readiness().require("stock", fault::get);
         assertThat(status(shop.management(READINESS))).isEqualTo(503);
@@ -80,7 +80,7 @@ class SeparatePortTest {
     }
 
     @Test
-    void the_registry_of_the_application_has_the_meters_of_the_node() {
+    void the_applications_registry_contains_the_nodes_meters() {
         send(shop.application("/carts/ada/tea"));
 
         MeterRegistry meters = shop.context().getBean(MeterRegistry.class);
@@ -93,12 +93,12 @@ class SeparatePortTest {
     }
 
     @Test
-    void the_driver_that_muster_brings_makes_boot_open_no_session() {
+    void boot_opens_no_cassandra_session_just_because_the_driver_is_present() {
         assertThat(shop.context().getBeanNamesForType(CqlSession.class)).isEmpty();
     }
 
     @Test
-    void no_shutdown_hook_of_pekko_runs_beside_that_of_boot() {
+    void pekko_shutdown_hooks_are_disabled() {
         Config config = shop.node().system().settings().config();
 
         assertThat(config.getBoolean("pekko.jvm-shutdown-hooks")).isFalse();
@@ -107,7 +107,7 @@ class SeparatePortTest {
     }
 
     @Test
-    void the_cluster_has_the_name_of_the_application() {
+    void the_cluster_name_defaults_to_the_application_name() {
         assertThat(shop.node().settings().clusterName()).isEqualTo("shop");
     }
 }

@@ -32,7 +32,7 @@ class SharedPortTest {
     private Path data;
 
     @Test
-    void the_port_of_the_application_has_no_pages_unasked_and_shows_a_node_that_is_down_as_not_live() {
+    void the_application_port_has_no_endpoints_by_default_and_reports_a_downed_node_as_not_live() {
         try (RunningShop shop = RunningShop.start(data, "management.endpoints.web.exposure.include=*")) {
             assertThat(status(shop.application("/metrics"))).isEqualTo(404);
             assertThat(status(shop.application("/console"))).isEqualTo(404);
@@ -50,7 +50,7 @@ class SharedPortTest {
     }
 
     @Test
-    void pages_hide_nothing_of_the_application_and_end_before_its_requests_and_its_node() throws IOException {
+    void endpoints_shadow_no_application_paths_and_close_before_its_requests_and_node() throws IOException {
         try (RunningShop shop = withPages()) {
             assertThat(send(shop.application("/shop/metrics")).body()).contains("muster_lease_seconds");
             assertThat(send(shop.application("/shop/decisions")).body()).isEqualTo("the shop's own decisions");
@@ -61,7 +61,7 @@ class SharedPortTest {
     }
 
     @Test
-    void an_operator_who_drains_the_node_closes_the_application_in_the_same_order() throws IOException {
+    void draining_the_node_closes_the_application_in_the_normal_shutdown_order() throws IOException {
         try (RunningShop shop = withPages()) {
             String member = shop.node().self().node().address();
             HttpRequest.Builder drain = shop.application("/shop/muster/drain?force=true&member=" + member)

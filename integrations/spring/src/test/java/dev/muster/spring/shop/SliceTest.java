@@ -36,7 +36,7 @@ class SliceTest {
     private Node node;
 
     @Test
-    void each_entity_is_an_instance_of_its_own_with_the_beans_that_it_asks_for() {
+    void each_entity_gets_its_own_instance_with_injected_dependencies() {
         when(prices.of("tea")).thenReturn(250L);
 
         carts.get("ada").await(new Cart.Add("tea"));
@@ -46,14 +46,14 @@ class SliceTest {
     }
 
     @Test
-    void one_entity_can_be_a_bean(@Autowired EntityRef<Cart> showcase) {
+    void a_reference_to_a_single_entity_can_be_a_bean(@Autowired EntityRef<Cart> showcase) {
         when(prices.of("hat")).thenReturn(7L);
 
         assertThat(showcase.await(new Cart.Add("hat"))).isEqualTo(7L);
     }
 
     @Test
-    void injected_replicated_data_are_those_of_the_node(@Autowired ApplicationContext context) {
+    void injected_replicated_data_is_backed_by_the_node(@Autowired ApplicationContext context) {
         carts.get("cy").await(new Cart.Add("jam"));
 
         assertThat(node.counters().get("sold-jam").value()).isEqualTo(1);
@@ -71,7 +71,7 @@ class SliceTest {
     }
 
     @Test
-    void the_node_is_alone_whatever_the_application_says_of_its_cluster_and_keeps_its_other_settings() {
+    void the_test_node_overrides_cluster_settings_and_keeps_the_other_settings() {
         assertThat(node.membership().members()).hasSize(1);
         assertThat(node.settings().storage().data().toString()).contains("muster-test-");
         assertThat(node.settings().hosting().shards()).isEqualTo(8);

@@ -13,7 +13,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 @AutoConfigureTestNode
 class WholeApplicationTest {
     @Test
-    void the_node_starts_alone_and_without_being_asked_for_although_beans_are_lazy(
+    void an_isolated_node_starts_eagerly_despite_lazy_initialization(
             @Autowired ConfigurableApplicationContext context) {
         assertThat(context.getBeanFactory().containsSingleton("musterNode")).isTrue();
 

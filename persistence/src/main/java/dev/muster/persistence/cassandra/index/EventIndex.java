@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The index by which readers of a whole entity type find events: which entities have stored something in which second.
- * {@link IndexWriter} writes it and {@link Follower} reads it. A reader closes a second before it relies on what it
+ * {@link IndexWriter} writes it and {@link IndexFollower} reads it. A reader closes a second before it relies on what it
  * finds there, and a writer whose second was closed too early writes its entry again in a later one. So the clocks of
  * nodes may differ. ADR 15 has the argument in full.
  */
@@ -15,7 +15,7 @@ public interface EventIndex {
      *
      * @param next the first second that the query has not covered
      */
-    record Seconds(List<Long> filled, long next) {}
+    record SecondsPage(List<Long> nonEmpty, long next) {}
 
     /** Returns whether an id has the form {@code type|id}. */
     static boolean hasType(String persistenceId) {
@@ -35,11 +35,11 @@ public interface EventIndex {
     CompletableFuture<Boolean> add(IndexEntry entry);
 
     /** Returns the last closed second of a type. */
-    CompletableFuture<Long> closed(String type);
+    CompletableFuture<Long> readLastClosedSecond(String type);
 
     /** Closes the seconds of a type up to {@code second}, and completes when every later read will see that. */
-    CompletableFuture<Boolean> close(String type, long second);
+    CompletableFuture<Boolean> closeUpTo(String type, long second);
 
     /** Returns the first seconds with entries in a range, whose ends are included. One call covers at most one calendar day. */
-    CompletableFuture<Seconds> seconds(String type, long from, long to);
+    CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long fromSecond, long toSecond);
 }

@@ -17,10 +17,11 @@ import java.util.UUID;
  *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write those.
  * </ul>
  */
-public record IndexEntry(long second, String persistenceId, long first, long last, long cellTimestamp) {
+public record IndexEntry(
+        long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long cellTimestamp) {
     /** The order within a second. */
     public static final Comparator<IndexEntry> ORDER =
-            Comparator.comparing(IndexEntry::persistenceId).thenComparing(IndexEntry::first);
+            Comparator.comparing(IndexEntry::persistenceId).thenComparing(IndexEntry::firstSequenceNr);
 
     private static final long MICROS_PER_SECOND = 1_000_000;
     private static final long ANNOUNCEMENT_OFFSET_SECONDS = 86_400;
@@ -28,16 +29,19 @@ public record IndexEntry(long second, String persistenceId, long first, long las
     /** The year 2001 in microseconds, which separates timestamps in milliseconds from those in microseconds. */
     private static final long MIN_MICROS = 1_000_000_000_000_000L;
 
-    public static IndexEntry announcement(long second, String persistenceId, long first, long last, long epoch) {
-        return new IndexEntry(second, persistenceId, first, last, announcementTimestamp(second, epoch));
+    public static IndexEntry announcement(
+            long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long epoch) {
+        return new IndexEntry(
+                second, persistenceId, firstSequenceNr, lastSequenceNr, announcementTimestamp(second, epoch));
     }
 
-    public static IndexEntry repetition(long second, String persistenceId, long first, long last, long storedMillis) {
-        return new IndexEntry(second, persistenceId, first, last, storedMillis);
+    public static IndexEntry reindexed(
+            long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
+        return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, storedMillis);
     }
 
-    public static IndexEntry unfenced(long second, String persistenceId, long first, long last) {
-        return new IndexEntry(second, persistenceId, first, last, second * MICROS_PER_SECOND);
+    public static IndexEntry unfenced(long second, String persistenceId, long firstSequenceNr, long lastSequenceNr) {
+        return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, second * MICROS_PER_SECOND);
     }
 
     private static long announcementTimestamp(long second, long epoch) {
@@ -59,15 +63,15 @@ public record IndexEntry(long second, String persistenceId, long first, long las
 
     IndexEntry movedTo(long newSecond) {
         long shift = originalSecond().isPresent() ? 0 : (newSecond - second) * MICROS_PER_SECOND;
-        return new IndexEntry(newSecond, persistenceId, first, last, cellTimestamp + shift);
+        return new IndexEntry(newSecond, persistenceId, firstSequenceNr, lastSequenceNr, cellTimestamp + shift);
     }
 
-    public boolean isBefore(LogPlace place) {
-        return second == place.second() && persistenceId.compareTo(place.persistenceId()) < 0;
+    public boolean isBefore(CassandraOffset offset) {
+        return second == offset.second() && persistenceId.compareTo(offset.persistenceId()) < 0;
     }
 
-    public EventOffset offset(UUID store, long sequenceNr) {
-        return new LogPlace(store, second, persistenceId, sequenceNr).offset();
+    public EventOffset toEventOffset(UUID storeId, long sequenceNr) {
+        return new CassandraOffset(storeId, second, persistenceId, sequenceNr).toEventOffset();
     }
 
     public String type() {

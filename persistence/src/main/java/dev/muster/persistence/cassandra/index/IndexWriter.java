@@ -13,18 +13,18 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A fenced write is announced before it is made, so a node that dies between the two leaves no event without an entry.
  *
- * <p>Not every write asks whether its second is open: an answer is trusted for {@link #VALID}, and a reader waits longer
+ * <p>Not every write asks whether its second is open: an answer is trusted for {@link #CLOSED_SECOND_TTL}, and a reader waits longer
  * than that between closing a second and reading it.
  */
 public final class IndexWriter {
     /** For how long the answer to which second is closed may be used. */
-    static final Duration VALID = Duration.ofMillis(200);
+    static final Duration CLOSED_SECOND_TTL = Duration.ofMillis(200);
 
     private final EventIndex index;
-    private final Clock clock;
-    private final Map<String, Look> looks = new ConcurrentHashMap<>();
+    private final AsyncClock clock;
+    private final Map<String, ClosedSecondQuery> queriesByType = new ConcurrentHashMap<>();
 
-    public IndexWriter(EventIndex index, Clock clock) {
+    public IndexWriter(EventIndex index, AsyncClock clock) {
         this.index = index;
         this.clock = clock;
     }
@@ -32,71 +32,82 @@ public final class IndexWriter {
     /**
      * A question for the last closed second of a type.
      *
-     * @param before the answer to the question before
+     * @param previousResult the answer to the question before
      */
-    private record Look(long beganNanos, long before, CompletableFuture<Long> closed) {
+    private record ClosedSecondQuery(long startNanos, long previousResult, CompletableFuture<Long> closed) {
         boolean isValid(long nowNanos) {
-            return nowNanos - beganNanos < VALID.toNanos() && !closed.isCompletedExceptionally();
+            return nowNanos - startNanos < CLOSED_SECOND_TTL.toNanos() && !closed.isCompletedExceptionally();
         }
 
         /** As far as is known by now. */
-        long known() {
-            return closed.isCompletedExceptionally() ? before : closed.getNow(before);
+        long latestResult() {
+            return closed.isCompletedExceptionally() ? previousResult : closed.getNow(previousResult);
         }
     }
 
     /** Lists events that are about to be written under the fence {@code epoch}. Readers wait for the outcome of that write. */
-    public CompletableFuture<IndexEntry> announce(WriteClock writeClock, long first, long last, long epoch) {
-        long second = openSecond(writeClock, 0);
-        return add(writeClock, IndexEntry.announcement(second, writeClock.persistenceId(), first, last, epoch), 0);
+    public CompletableFuture<IndexEntry> announce(
+            WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long epoch) {
+        long second = chooseOpenSecond(writeClock, 0);
+        return add(
+                writeClock,
+                IndexEntry.announcement(second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, epoch),
+                0);
     }
 
     /** Lists announced events again if their second was closed during the write, because readers of earlier releases do not wait. */
-    public CompletableFuture<IndexEntry> confirm(WriteClock writeClock, IndexEntry announced) {
+    public CompletableFuture<IndexEntry> confirmAnnouncement(WriteClock writeClock, IndexEntry announced) {
         return moveIfClosed(writeClock, announced, 0);
     }
 
-    /** Lists the events of an unfenced write while {@code storing} stores them, and completes when both are done. */
-    public CompletableFuture<IndexEntry> addDuring(
-            WriteClock writeClock, long first, long last, CompletableFuture<Boolean> storing) {
-        IndexEntry entry = IndexEntry.unfenced(openSecond(writeClock, 0), writeClock.persistenceId(), first, last);
+    /** Lists the events of an unfenced write while {@code write} stores them, and completes when both are done. */
+    public CompletableFuture<IndexEntry> addDuringWrite(
+            WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, CompletableFuture<Boolean> write) {
+        IndexEntry entry = IndexEntry.unfenced(
+                chooseOpenSecond(writeClock, 0), writeClock.persistenceId(), firstSequenceNr, lastSequenceNr);
         // In this order, because the failure of the write matters more to the caller if both fail.
-        return storing.thenCombine(index.add(entry), (stored, added) -> entry)
+        return write.thenCombine(index.add(entry), (stored, added) -> entry)
                 .thenCompose(added -> moveIfClosed(writeClock, added, 0));
     }
 
     /** Lists the last write of a recovered entity again, because it may have been unfenced or made by an earlier release. */
-    public CompletableFuture<IndexEntry> repeat(WriteClock writeClock, long first, long last, long storedMillis) {
-        long second = openSecond(writeClock, 0);
-        return add(writeClock, IndexEntry.repetition(second, writeClock.persistenceId(), first, last, storedMillis), 0);
+    public CompletableFuture<IndexEntry> reindex(
+            WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
+        long second = chooseOpenSecond(writeClock, 0);
+        return add(
+                writeClock,
+                IndexEntry.reindexed(second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, storedMillis),
+                0);
     }
 
-    private CompletableFuture<IndexEntry> add(WriteClock writeClock, IndexEntry entry, int moves) {
-        return index.add(entry).thenCompose(added -> moveIfClosed(writeClock, entry, moves));
+    private CompletableFuture<IndexEntry> add(WriteClock writeClock, IndexEntry entry, int moveCount) {
+        return index.add(entry).thenCompose(added -> moveIfClosed(writeClock, entry, moveCount));
     }
 
-    private CompletableFuture<IndexEntry> moveIfClosed(WriteClock writeClock, IndexEntry entry, int moves) {
-        return look(entry.type())
+    private CompletableFuture<IndexEntry> moveIfClosed(WriteClock writeClock, IndexEntry entry, int moveCount) {
+        return getOrRefreshQuery(entry.type())
                 .closed()
                 .thenCompose(closed -> entry.second() > closed
                         ? completedFuture(entry)
-                        : add(writeClock, entry.movedTo(openSecond(writeClock, moves + 1)), moves + 1));
+                        : add(writeClock, entry.movedTo(chooseOpenSecond(writeClock, moveCount + 1)), moveCount + 1));
     }
 
     /** If seconds are closed faster than an entry can be written, a later one gives more time. */
-    private long openSecond(WriteClock writeClock, int moves) {
-        long open = Math.max(clock.millis() / 1000, look(writeClock.type()).known() + 1);
-        return writeClock.secondFrom(open + moves / 2);
+    private long chooseOpenSecond(WriteClock writeClock, int moveCount) {
+        long open = Math.max(
+                clock.millis() / 1000, getOrRefreshQuery(writeClock.type()).latestResult() + 1);
+        return writeClock.assignIndexSecond(open + moveCount / 2);
     }
 
-    private Look look(String type) {
+    private ClosedSecondQuery getOrRefreshQuery(String type) {
         long nowNanos = clock.nanos();
-        Look known = looks.get(type);
-        if (known != null && known.isValid(nowNanos)) {
-            return known;
+        ClosedSecondQuery cached = queriesByType.get(type);
+        if (cached != null && cached.isValid(nowNanos)) {
+            return cached;
         }
-        Look look = new Look(nowNanos, known == null ? 0 : known.known(), index.closed(type));
-        looks.put(type, look);
-        return look;
+        ClosedSecondQuery query = new ClosedSecondQuery(
+                nowNanos, cached == null ? 0 : cached.latestResult(), index.readLastClosedSecond(type));
+        queriesByType.put(type, query);
+        return query;
     }
 }

@@ -28,13 +28,13 @@ public final class WriteClock {
     }
 
     /** Another owner has written up to this time. */
-    public synchronized void goOnFrom(long millis) {
+    public synchronized void advanceTo(long millis) {
         lastMillis = Math.max(lastMillis, millis);
     }
 
-    /** The second under which to list the last write, not before {@code earliest}. */
-    synchronized long secondFrom(long earliest) {
-        lastSecond = Math.max(Math.max(lastSecond, earliest), lastMillis / 1000);
+    /** The second under which to list the last write, not before {@code earliestSecond}. */
+    synchronized long assignIndexSecond(long earliestSecond) {
+        lastSecond = Math.max(Math.max(lastSecond, earliestSecond), lastMillis / 1000);
         return lastSecond;
     }
 }

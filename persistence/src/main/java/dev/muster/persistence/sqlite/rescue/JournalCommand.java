@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite.rescue;
 
-import dev.muster.persistence.command.Arguments;
-import dev.muster.persistence.command.Outcome;
+import dev.muster.persistence.command.CommandArguments;
+import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.sqlite.DataOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +14,7 @@ public final class JournalCommand {
     private static final String USAGE = """
             usage: muster ctl journal COMMAND [--data FOLDER]
               backup FILE         copies the journal into a new file, also while nodes use it
-              check [FILE]        says whether the journal, or another file, is sound, and what it has
+              check [FILE]        checks the integrity of the journal, or of another file, and counts its contents
               rescue DAMAGED NEW  copies what can still be read of a damaged file into a new one
               --data FOLDER       where the journal is, as muster.data of the nodes; default $MUSTER_DATA, or muster-data""";
 
@@ -26,7 +26,7 @@ public final class JournalCommand {
      * @param arguments see the usage
      */
     public static void main(String[] arguments) throws Exception {
-        Outcome.exitWith(() -> run(List.of(arguments), System.getenv()));
+        StoreCommandResult.runAndExit(() -> run(List.of(arguments), System.getenv()));
     }
 
     /**
@@ -34,57 +34,61 @@ public final class JournalCommand {
      *
      * @throws IllegalArgumentException if they make no sense, or the file is none to work with; then nothing was changed
      */
-    static Outcome run(List<String> arguments, Map<String, String> environment) {
+    static StoreCommandResult run(List<String> arguments, Map<String, String> environment) {
         DataOption data = new DataOption(environment);
-        List<String> words;
+        List<String> positionals;
         try {
-            words = new ArrayList<>(Arguments.read(data, arguments).unmatched());
-        } catch (ParameterException wrong) {
-            throw new IllegalArgumentException("--data needs a folder; " + USAGE, wrong);
+            positionals =
+                    new ArrayList<>(CommandArguments.parse(data, arguments).unmatched());
+        } catch (ParameterException invalid) {
+            throw new IllegalArgumentException("--data needs a folder; " + USAGE, invalid);
         }
-        String command = words.isEmpty() ? "" : words.remove(0);
-        if (command.equals("backup") && words.size() == 1) {
-            return backup(DataOption.existing(data.journal()), Path.of(words.get(0)));
-        } else if (command.equals("check") && words.size() <= 1) {
-            return check(words.isEmpty() ? DataOption.existing(data.journal()) : Path.of(words.get(0)));
-        } else if (command.equals("rescue") && words.size() == 2) {
-            return rescue(Path.of(words.get(0)), Path.of(words.get(1)));
+        String command = positionals.isEmpty() ? "" : positionals.remove(0);
+        if (command.equals("backup") && positionals.size() == 1) {
+            return backup(DataOption.requireExists(data.journalPath()), Path.of(positionals.get(0)));
+        } else if (command.equals("check") && positionals.size() <= 1) {
+            return check(
+                    positionals.isEmpty() ? DataOption.requireExists(data.journalPath()) : Path.of(positionals.get(0)));
+        } else if (command.equals("rescue") && positionals.size() == 2) {
+            return rescue(Path.of(positionals.get(0)), Path.of(positionals.get(1)));
         }
         throw new IllegalArgumentException(
                 (command.isEmpty() ? "" : "cannot do '" + String.join(" ", arguments) + "'; ") + USAGE);
     }
 
-    private static Outcome backup(Path journal, Path copy) {
-        Inspection made = Backup.make(journal, copy);
-        return new Outcome(0, "[" + copy + "] has what [" + journal + "] had: " + made.counts() + ".");
+    private static StoreCommandResult backup(Path journal, Path copy) {
+        JournalInspection inspection = JournalBackup.create(journal, copy);
+        return new StoreCommandResult(
+                0, "[" + copy + "] is a backup of [" + journal + "]: " + inspection.describeCounts() + ".");
     }
 
-    private static Outcome check(Path file) {
-        Inspection found = Inspection.of(file);
-        if (!found.faults().isEmpty()) {
-            return new Outcome(
+    private static StoreCommandResult check(Path file) {
+        JournalInspection inspection = JournalInspection.inspect(file);
+        if (!inspection.faults().isEmpty()) {
+            return new StoreCommandResult(
                     1,
                     "[" + file + "] is damaged; muster ctl journal rescue saves what can still be read:\n  "
-                            + String.join("\n  ", found.faults()));
+                            + String.join("\n  ", inspection.faults()));
         }
-        if (found.isEmpty()) {
-            return new Outcome(1, "[" + file + "] is a sound journal, but nothing is stored in it.");
+        if (inspection.isEmpty()) {
+            return new StoreCommandResult(1, "[" + file + "] is an intact journal, but nothing is stored in it.");
         }
-        String jumps = found.jumps() == 0
+        String gapNote = inspection.sequenceGaps() == 0
                 ? ""
-                : "\nBefore " + found.jumps()
-                        + " of the events others are missing, which were rejected or could not be rescued.";
-        return new Outcome(
+                : "\n" + inspection.sequenceGaps()
+                        + " events follow a gap in the sequence numbers, left by events that were rejected or "
+                        + "could not be rescued.";
+        return new StoreCommandResult(
                 0,
-                "[" + file + "] is sound, of format version " + Inspection.PRESENT_VERSION + ": " + found.counts() + "."
-                        + jumps);
+                "[" + file + "] is intact, format version " + JournalInspection.CURRENT_VERSION + ": "
+                        + inspection.describeCounts() + "." + gapNote);
     }
 
-    private static Outcome rescue(Path damaged, Path fresh) {
-        Rescue rescue = Rescue.run(damaged, fresh);
-        String saved = "[" + fresh + "] has " + rescue.saved().counts() + ".";
+    private static StoreCommandResult rescue(Path damaged, Path target) {
+        JournalRescue rescue = JournalRescue.run(damaged, target);
+        String saved = "[" + target + "] has " + rescue.saved().describeCounts() + ".";
         return rescue.losses().isEmpty()
-                ? new Outcome(0, saved + " Nothing is missing.")
-                : new Outcome(1, saved + " This could not be read:\n" + rescue.losses());
+                ? new StoreCommandResult(0, saved + " Nothing is missing.")
+                : new StoreCommandResult(1, saved + " This could not be read:\n" + rescue.losses());
     }
 }

@@ -18,28 +18,28 @@ class IndexWriterTest {
         }
 
         @Override
-        public CompletableFuture<Long> closed(String type) {
+        public CompletableFuture<Long> readLastClosedSecond(String type) {
             return completedFuture(0L);
         }
 
         @Override
-        public CompletableFuture<Boolean> close(String type, long second) {
+        public CompletableFuture<Boolean> closeUpTo(String type, long second) {
             return completedFuture(true);
         }
 
         @Override
-        public CompletableFuture<Seconds> seconds(String type, long from, long to) {
-            return completedFuture(new Seconds(List.of(), to + 1));
+        public CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long from, long to) {
+            return completedFuture(new SecondsPage(List.of(), to + 1));
         }
     }
 
     @Test
-    void a_writer_that_was_replaced_is_told_so_even_if_nobody_could_be_told_of_its_events() {
-        IndexWriter indexWriter = new IndexWriter(new BrokenIndex(), Clock.SYSTEM);
+    void a_fenced_out_writer_gets_the_write_failure_even_if_indexing_also_fails() {
+        IndexWriter indexWriter = new IndexWriter(new BrokenIndex(), AsyncClock.SYSTEM);
         FencedException refused = new FencedException("Type|a", 1, 2);
 
         CompletableFuture<IndexEntry> written =
-                indexWriter.addDuring(new WriteClock("Type|a"), 1, 1, failedFuture(refused));
+                indexWriter.addDuringWrite(new WriteClock("Type|a"), 1, 1, failedFuture(refused));
 
         assertThat(written).isCompletedExceptionally();
         assertThat(written.handle((done, failure) -> failure).join()).hasCause(refused);

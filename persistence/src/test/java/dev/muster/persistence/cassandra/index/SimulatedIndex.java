@@ -68,8 +68,8 @@ final class SimulatedIndex implements EventIndex {
     }
 
     /** The clock of a node that is ahead of the right time, or behind it. */
-    Clock clock(Duration ahead) {
-        return new Clock() {
+    AsyncClock clock(Duration ahead) {
+        return new AsyncClock() {
             @Override
             public long millis() {
                 return BEGIN_MILLIS + now().plus(ahead).toMillis();
@@ -81,7 +81,7 @@ final class SimulatedIndex implements EventIndex {
             }
 
             @Override
-            public CompletableFuture<Boolean> after(Duration delay) {
+            public CompletableFuture<Boolean> completeAfter(Duration delay) {
                 CompletableFuture<Boolean> done = new CompletableFuture<>();
                 at(nowNanos + delay.toNanos(), () -> done.complete(true));
                 return done;
@@ -96,12 +96,12 @@ final class SimulatedIndex implements EventIndex {
     }
 
     @Override
-    public CompletableFuture<Long> closed(String type) {
+    public CompletableFuture<Long> readLastClosedSecond(String type) {
         return request(() -> closed);
     }
 
     @Override
-    public CompletableFuture<Boolean> close(String type, long second) {
+    public CompletableFuture<Boolean> closeUpTo(String type, long second) {
         return request(() -> {
             closed = Math.max(closed, second);
             return true;
@@ -109,10 +109,10 @@ final class SimulatedIndex implements EventIndex {
     }
 
     @Override
-    public CompletableFuture<Seconds> seconds(String type, long from, long to) {
+    public CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long from, long to) {
         long last = Math.min(to, (from / 86_400 + 1) * 86_400 - 1);
         return request(() ->
-                new Seconds(List.copyOf(seconds.subMap(from, last + 1).keySet()), last + 1));
+                new SecondsPage(List.copyOf(seconds.subMap(from, last + 1).keySet()), last + 1));
     }
 
     int requests() {

@@ -3,7 +3,7 @@ package dev.muster.persistence.sqlite.rescue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.muster.persistence.command.Outcome;
+import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.sqlite.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,18 +40,19 @@ class JournalCommandTest {
     }
 
     @Test
-    void a_backup_is_a_sound_journal_with_all_there_is() {
-        Outcome backup = run("backup", copy.toString());
+    void a_backup_is_an_intact_and_complete_journal() {
+        StoreCommandResult backup = run("backup", copy.toString());
 
-        assertThat(backup).isEqualTo(new Outcome(0, "[" + copy + "] has what [" + journal + "] had: " + ALL + "."));
+        assertThat(backup)
+                .isEqualTo(new StoreCommandResult(0, "[" + copy + "] is a backup of [" + journal + "]: " + ALL + "."));
         assertThat(run("check", copy.toString()))
-                .isEqualTo(new Outcome(0, "[" + copy + "] is sound, of format version 3: " + ALL + "."));
+                .isEqualTo(new StoreCommandResult(0, "[" + copy + "] is intact, format version 3: " + ALL + "."));
         assertThat(SqliteFile.check(copy)).isEqualTo(SqliteFile.check(journal));
     }
 
     @Test
     @DisabledOnOs(OS.WINDOWS)
-    void who_can_read_a_journal_can_read_its_backup_and_what_is_rescued_of_it() throws IOException {
+    void backups_and_rescued_files_get_the_permissions_of_the_journal() throws IOException {
         Path rescued = folder.resolve("rescued.db");
         for (String permissions : List.of("rw-------", "rw-r-----")) {
             Files.setPosixFilePermissions(journal, PosixFilePermissions.fromString(permissions));
@@ -69,7 +70,7 @@ class JournalCommandTest {
 
     /** SQLite's own backup would begin anew with each commit. */
     @Test
-    void a_backup_ends_while_others_write_without_a_pause() throws SQLException {
+    void a_backup_completes_under_continuous_writes() throws SQLException {
         AtomicBoolean isOver = new AtomicBoolean();
         CompletableFuture<Integer> written = CompletableFuture.supplyAsync(() -> write(isOver));
         try {
@@ -89,83 +90,86 @@ class JournalCommandTest {
     }
 
     @Test
-    void a_damaged_journal_is_neither_sound_nor_backed_up_but_rescued() throws IOException, SQLException {
+    void a_damaged_journal_fails_check_and_backup_but_can_be_rescued() throws IOException, SQLException {
         SampleJournal.wipe(journal, SampleJournal.pagesOf(journal, "event").get(5));
         byte[] damaged = Files.readAllBytes(journal);
 
-        Outcome check = run("check");
+        StoreCommandResult check = run("check");
         assertThat(check.exitCode()).isEqualTo(1);
         assertThat(check.text())
                 .startsWith(
                         "[" + journal + "] is damaged; muster ctl journal rescue saves what can still be read:\n  ");
         assertRefused("muster ctl journal rescue saves what can still be read", "backup", copy.toString());
-        Outcome rescue = run("rescue", journal.toString(), copy.toString());
+        StoreCommandResult rescue = run("rescue", journal.toString(), copy.toString());
 
         assertThat(rescue.exitCode()).isEqualTo(1);
         assertThat(rescue.text())
                 .startsWith("[" + copy + "] has 19")
                 .contains(" This could not be read:\n", "events ", " of [" + SampleJournal.id(1) + "]");
         assertThat(run("check", copy.toString()))
-                .returns(0, Outcome::exitCode)
-                .extracting(Outcome::text)
+                .returns(0, StoreCommandResult::exitCode)
+                .extracting(StoreCommandResult::text)
                 .asString()
-                .contains("is sound", "of the events others are missing");
+                .contains("is intact", "events follow a gap in the sequence numbers");
         assertThat(journal).hasBinaryContent(damaged);
     }
 
     @Test
-    void a_journal_that_is_cut_off_is_named_so() throws IOException {
+    void a_truncated_journal_is_reported_as_truncated() throws IOException {
         byte[] bytes = Files.readAllBytes(journal);
         Files.write(journal, Arrays.copyOf(bytes, bytes.length / 2));
 
-        assertRefused("is cut off: it has " + bytes.length / 2 + " of " + bytes.length + " bytes", "check");
-        assertRefused("is cut off", "backup", copy.toString());
+        assertRefused("is truncated: it has " + bytes.length / 2 + " of " + bytes.length + " bytes", "check");
+        assertRefused("is truncated", "backup", copy.toString());
     }
 
     @Test
-    void a_journal_without_anything_in_it_is_never_reported_as_good() throws IOException {
+    void an_empty_journal_is_never_reported_as_good() throws IOException {
         Path fresh = folder.resolve("fresh/journal.db");
         SqliteFile.check(fresh);
         String data = String.valueOf(fresh.getParent());
 
         assertThat(run("check", fresh.toString()))
-                .isEqualTo(new Outcome(1, "[" + fresh + "] is a sound journal, but nothing is stored in it."));
+                .isEqualTo(new StoreCommandResult(
+                        1, "[" + fresh + "] is an intact journal, but nothing is stored in it."));
         assertRefused("has no events, snapshots or states yet", "--data", data, "backup", copy.toString());
         assertThat(Files.createFile(folder.resolve("empty.db"))).isEmptyFile();
         assertRefused(
-                "is empty, so it is no journal",
+                "is empty, so it is not a journal",
                 "check",
                 folder.resolve("empty.db").toString());
     }
 
     @Test
-    void files_of_others_are_named_as_such() throws IOException, SQLException {
+    void files_that_are_not_journals_are_reported_as_such() throws IOException, SQLException {
         Path foreign = SampleJournal.foreign(folder.resolve("foreign.db"));
         Path text = Files.writeString(folder.resolve("text.db"), "no database. ".repeat(1000));
 
         assertRefused("is a SQLite database of another application", "check", foreign.toString());
-        assertRefused("is no SQLite database, or its beginning is damaged", "check", text.toString());
+        assertRefused("is not a SQLite database, or its header is damaged", "check", text.toString());
     }
 
     @Test
-    void a_file_that_is_there_is_not_overwritten_by_a_backup() throws IOException {
+    void a_backup_does_not_overwrite_an_existing_file() throws IOException {
         Files.writeString(copy, "theirs");
 
-        assertRefused("[" + copy + "] is there already; choose another name", "backup", copy.toString());
+        assertRefused("[" + copy + "] already exists; choose another name", "backup", copy.toString());
         assertRefused(
-                "there is no folder", "backup", folder.resolve("absent/copy.db").toString());
+                "does not exist; create it first",
+                "backup",
+                folder.resolve("absent/copy.db").toString());
 
         assertThat(copy).hasContent("theirs");
     }
 
     @Test
-    void arguments_that_make_no_sense_are_answered_with_the_usage() {
+    void invalid_arguments_are_rejected_with_the_usage_text() {
         assertRefused("usage: muster ctl journal COMMAND");
         assertRefused("cannot do 'backup'; usage:", "backup");
         assertRefused("cannot do 'restore a b'; usage:", "restore", "a", "b");
         assertRefused("--data needs a folder", "check", "--data");
         assertRefused(
-                "there is no journal [" + folder.resolve("absent/journal.db") + "]; --data FOLDER says where",
+                "there is no journal [" + folder.resolve("absent/journal.db") + "]; use --data FOLDER to name",
                 "check",
                 "--data",
                 folder.resolve("absent").toString());
@@ -196,7 +200,7 @@ class JournalCommandTest {
         }
     }
 
-    private Outcome run(String... arguments) {
+    private StoreCommandResult run(String... arguments) {
         return JournalCommand.run(List.of(arguments), Map.of("MUSTER_DATA", folder.toString()));
     }
 

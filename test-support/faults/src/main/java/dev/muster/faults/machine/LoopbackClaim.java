@@ -23,14 +23,14 @@ public final class LoopbackClaim implements AutoCloseable {
     /**
      * Claims a block; empty if somebody has it, or if this machine has no such address.
      *
-     * @param first the first address of the block, {@code 127.A.B.1}
+     * @param firstAddress the first address of the block, {@code 127.A.B.1}
      */
-    public static Optional<LoopbackClaim> of(String first) throws IOException {
+    public static Optional<LoopbackClaim> tryAcquire(String firstAddress) throws IOException {
         ServerSocket socket = new ServerSocket();
         try {
-            socket.bind(new InetSocketAddress(first, PORT), 1);
+            socket.bind(new InetSocketAddress(firstAddress, PORT), 1);
             return Optional.of(new LoopbackClaim(socket));
-        } catch (IOException taken) {
+        } catch (IOException unavailable) {
             socket.close();
             return Optional.empty();
         }
@@ -38,6 +38,6 @@ public final class LoopbackClaim implements AutoCloseable {
 
     @Override
     public void close() {
-        Ending.closeQuietly(socket);
+        ResourceCleanup.closeQuietly(socket);
     }
 }

@@ -26,7 +26,7 @@ final class LibC {
 
     static native int ioctl(int descriptor, long request, ByteBuffer argument);
 
-    static native long read(int descriptor, ByteBuffer target, long most);
+    static native long read(int descriptor, ByteBuffer target, long maxBytes);
 
     static native long write(int descriptor, ByteBuffer source, long length);
 
@@ -36,14 +36,14 @@ final class LibC {
 
     static native int ppoll(ByteBuffer descriptors, long count, @Nullable ByteBuffer timeout, @Nullable Pointer mask);
 
-    private static native String strerror(int number);
+    private static native String strerror(int errno);
 
     /** What the last call of this thread that returned -1 complained about. */
     static String lastError() {
         return strerror(Native.getLastError());
     }
 
-    static ByteBuffer buffer(int bytes) {
+    static ByteBuffer allocateNativeBuffer(int bytes) {
         return ByteBuffer.allocateDirect(bytes).order(ByteOrder.nativeOrder());
     }
 }

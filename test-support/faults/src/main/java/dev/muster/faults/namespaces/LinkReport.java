@@ -16,52 +16,52 @@ final class LinkReport {
     private LinkReport() {}
 
     /** Links without faults over which nothing was sent are left out. */
-    static String of(PacketSwitch packets) {
+    static String format(PacketSwitch packetSwitch) {
         StringBuilder text = new StringBuilder();
-        for (Direction direction : packets.directions()) {
-            LinkState state = packets.state(direction);
-            if (!state.equals(LinkState.CLEAR) || packets.count(direction).sent() > 0) {
-                text.append(direction).append(' ').append(words(state));
-                text.append(": ").append(packets.count(direction)).append('\n');
+        for (Direction direction : packetSwitch.directions()) {
+            LinkState state = packetSwitch.state(direction);
+            if (!state.equals(LinkState.CLEAR) || packetSwitch.stats(direction).sent() > 0) {
+                text.append(direction).append(' ').append(formatState(state));
+                text.append(": ").append(packetSwitch.stats(direction)).append('\n');
             }
         }
-        text.append("packets under way ").append(packets.underWay());
+        text.append("packets in flight ").append(packetSwitch.inFlightCount());
         return text.append(", dropped before any link ")
-                .append(packets.strays())
+                .append(packetSwitch.unroutableDrops())
                 .toString();
     }
 
-    private static String words(LinkState state) {
+    private static String formatState(LinkState state) {
         LinkFaults faults = state.faults();
-        List<String> words = new ArrayList<>();
-        words.add(state.passage().name().toLowerCase(Locale.ROOT));
-        addProbability("loss", faults.loss(), words);
-        addProbability("duplication", faults.duplication(), words);
-        addProbability("replay", faults.replay(), words);
-        addProbability("corruption", faults.corruption(), words);
+        List<String> parts = new ArrayList<>();
+        parts.add(state.passage().name().toLowerCase(Locale.ROOT));
+        addProbability("loss", faults.loss(), parts);
+        addProbability("duplication", faults.duplication(), parts);
+        addProbability("replay", faults.replay(), parts);
+        addProbability("corruption", faults.corruption(), parts);
         if (!faults.reordering().equals(Reordering.NONE)) {
-            words.add("reordering=" + faults.reordering().probability() + " by "
-                    + millis(faults.reordering().byNanos()));
+            parts.add("reordering=" + faults.reordering().probability() + " by "
+                    + formatMillis(faults.reordering().byNanos()));
         }
         Delay delay = faults.delay();
         if (!delay.equals(Delay.NONE)) {
-            words.add("delay=" + millis(delay.leastNanos()) + ".." + millis(delay.mostNanos()) + " tail "
-                    + millis(delay.tailMeanNanos()));
+            parts.add("delay=" + formatMillis(delay.leastNanos()) + ".." + formatMillis(delay.mostNanos()) + " tail "
+                    + formatMillis(delay.tailMeanNanos()));
         }
         Bandwidth bandwidth = faults.bandwidth();
         if (bandwidth.isLimited()) {
-            words.add("bandwidth=" + bandwidth.bytesPerSecond() + " B/s queue " + bandwidth.queueBytes() + " B");
+            parts.add("bandwidth=" + bandwidth.bytesPerSecond() + " B/s queue " + bandwidth.queueBytes() + " B");
         }
-        return String.join(" ", words);
+        return String.join(" ", parts);
     }
 
-    private static void addProbability(String name, double value, List<String> words) {
+    private static void addProbability(String name, double value, List<String> parts) {
         if (value > 0) {
-            words.add(name + "=" + value);
+            parts.add(name + "=" + value);
         }
     }
 
-    private static String millis(long nanos) {
+    private static String formatMillis(long nanos) {
         return nanos / 1e6 + "ms";
     }
 }

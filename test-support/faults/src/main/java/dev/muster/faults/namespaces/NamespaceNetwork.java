@@ -32,16 +32,16 @@ public final class NamespaceNetwork implements FaultyNetwork {
     /** The port of every node. */
     public static final int PORT = 25_520;
 
-    private static final int MOST_NODES = 250;
-    private static final int MOST_BYTES = 1500;
+    private static final int MAX_NODES = 250;
+    private static final int MTU_BYTES = 1500;
     /** At 1500 bytes, some 50 MB. */
-    private static final int MOST_UNDER_WAY = 32_768;
+    private static final int MAX_IN_FLIGHT_PACKETS = 32_768;
 
-    private static final AtomicInteger DEVICES = new AtomicInteger();
+    private static final AtomicInteger DEVICE_COUNTER = new AtomicInteger();
 
     private final SwitchLoop loop;
     private final Map<String, Attachment> attachments = new LinkedHashMap<>();
-    private final Map<String, Namespace> namespaces = new LinkedHashMap<>();
+    private final Map<String, LinuxNamespace> namespaces = new LinkedHashMap<>();
     private boolean isClosed;
 
     private NamespaceNetwork(SwitchLoop loop) {
@@ -50,7 +50,7 @@ public final class NamespaceNetwork implements FaultyNetwork {
 
     /** Why this machine cannot, as a clause after "because"; empty if it can. Takes a few milliseconds; asked anew each time. */
     public static Optional<String> unavailable() {
-        return Requirements.missing();
+        return NamespaceRequirements.findUnmet();
     }
 
     /**
@@ -60,11 +60,11 @@ public final class NamespaceNetwork implements FaultyNetwork {
      * @throws IOException if it is {@link #unavailable}; says why
      */
     public static NamespaceNetwork open(long seed) throws IOException {
-        Optional<String> why = unavailable();
-        if (why.isPresent()) {
-            throw new IOException("a network of namespaces is not possible here, because " + why.get());
+        Optional<String> reason = unavailable();
+        if (reason.isPresent()) {
+            throw new IOException("Network namespaces cannot be used, because " + reason.get());
         }
-        SwitchLoop loop = new SwitchLoop(new PacketSwitch(new SplittableRandom(seed), MOST_UNDER_WAY));
+        SwitchLoop loop = new SwitchLoop(new PacketSwitch(new SplittableRandom(seed), MAX_IN_FLIGHT_PACKETS));
         loop.start();
         return new NamespaceNetwork(loop);
     }
@@ -89,17 +89,19 @@ public final class NamespaceNetwork implements FaultyNetwork {
     @Override
     public synchronized Attachment attach(String name) throws IOException {
         requireOpen();
-        Attachment known = attachments.get(name);
-        if (known != null) {
-            return known;
+        Attachment existing = attachments.get(name);
+        if (existing != null) {
+            return existing;
         }
-        if (attachments.size() == MOST_NODES) {
-            throw new IOException("nodes must be at most " + MOST_NODES + ", was asked for one more: " + name);
+        if (attachments.size() == MAX_NODES) {
+            throw new IOException(
+                    "Cannot attach " + name + ": the network already has the maximum of " + MAX_NODES + " nodes");
         }
-        Namespace namespace = Namespace.open();
+        LinuxNamespace namespace = LinuxNamespace.create();
         TunDevice device = null;
         try {
-            device = TunDevice.open("mtun" + ProcessHandle.current().pid() + "_" + DEVICES.incrementAndGet() % 1000);
+            device = TunDevice.open(
+                    "mtun" + ProcessHandle.current().pid() + "_" + DEVICE_COUNTER.incrementAndGet() % 1000);
             return attach(name, namespace, device);
         } catch (IOException | RuntimeException failed) {
             if (device != null) {
@@ -110,11 +112,11 @@ public final class NamespaceNetwork implements FaultyNetwork {
         }
     }
 
-    private Attachment attach(String name, Namespace namespace, TunDevice device) throws IOException {
+    private Attachment attach(String name, LinuxNamespace namespace, TunDevice device) throws IOException {
         int number = attachments.size() + 1;
         String host = "198.18.0." + number;
-        namespace.equip(device, host + "/16", MOST_BYTES);
-        Attachment attachment = new Attachment(host, PORT, host, PORT, namespace.prefix());
+        namespace.installDevice(device, host + "/16", MTU_BYTES);
+        Attachment attachment = new Attachment(host, PORT, host, PORT, namespace.commandPrefix());
         loop.attach(name, 198 << 24 | 18 << 16 | number, device);
         namespaces.put(name, namespace);
         attachments.put(name, attachment);
@@ -123,15 +125,15 @@ public final class NamespaceNetwork implements FaultyNetwork {
 
     private void requireOpen() {
         if (isClosed) {
-            throw new IllegalStateException("the network must be open, was closed");
+            throw new IllegalStateException("The network is closed");
         }
     }
 
     @Override
     public void set(Direction direction, LinkState state) {
-        loop.ask(packets -> {
-            packets.set(direction, state);
-            return packets;
+        loop.withSwitch(packetSwitch -> {
+            packetSwitch.setState(direction, state);
+            return packetSwitch;
         });
     }
 
@@ -141,13 +143,13 @@ public final class NamespaceNetwork implements FaultyNetwork {
      * <p>Also if both directions are cut; and whatever an end of such a connection sends later is answered with a reset.
      */
     @Override
-    public void reset(String one, String other) {
-        loop.deliver(packets -> packets.reset(one, other));
+    public void reset(String first, String second) {
+        loop.deliverFrom(packetSwitch -> packetSwitch.reset(first, second));
     }
 
     @Override
     public String describe() {
-        return loop.ask(LinkReport::of) + ", refused by the kernel " + loop.refused() + "\n";
+        return loop.withSwitch(LinkReport::format) + ", rejected by the kernel " + loop.rejectedPackets() + "\n";
     }
 
     /**
@@ -160,7 +162,7 @@ public final class NamespaceNetwork implements FaultyNetwork {
         if (!isClosed) {
             isClosed = true;
             loop.close();
-            namespaces.values().forEach(Namespace::close);
+            namespaces.values().forEach(LinuxNamespace::close);
         }
     }
 }

@@ -1,8 +1,8 @@
 package dev.muster.faults.namespaces;
 
-import dev.muster.faults.machine.Ending;
-import dev.muster.faults.namespaces.Descriptors.Port;
-import dev.muster.faults.packet.Delivery;
+import dev.muster.faults.machine.ResourceCleanup;
+import dev.muster.faults.namespaces.DevicePoller.Port;
+import dev.muster.faults.packet.PacketDelivery;
 import dev.muster.faults.packet.PacketSwitch;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,27 +20,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class SwitchLoop implements AutoCloseable {
     /** After so many packets of one device it is the turn of the next. */
-    private static final int MOST_AT_ONCE = 32;
+    private static final int MAX_PACKETS_PER_TURN = 32;
 
     /** Waits are no longer, so that a lost wake-up would be a delay and not a stop. */
-    private static final long MOST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long MOST_SECONDS_TO_END = 5;
+    private static final long STOP_TIMEOUT_SECONDS = 5;
 
     /** Fair, because under heavy traffic the loop takes it again as soon as it has left it. */
     private final ReentrantLock lock = new ReentrantLock(true);
 
-    private final PacketSwitch packets;
+    private final PacketSwitch packetSwitch;
     private final Map<String, Port> ports = new TreeMap<>();
-    private final Descriptors descriptors = new Descriptors();
+    private final DevicePoller poller = new DevicePoller();
     private final Thread thread = new Thread(this::run, "muster-packet-switch");
     private boolean hasNewPorts;
     private boolean isClosing;
-    private long refused;
+    private long rejectedPackets;
     private @Nullable Throwable failure;
 
-    SwitchLoop(PacketSwitch packets) {
-        this.packets = packets;
+    SwitchLoop(PacketSwitch packetSwitch) {
+        this.packetSwitch = packetSwitch;
         thread.setDaemon(true);
     }
 
@@ -50,37 +50,37 @@ final class SwitchLoop implements AutoCloseable {
 
     /** Adds a node, whose device it closes in the end. */
     void attach(String name, int address, TunDevice device) {
-        ask(asked -> {
-            asked.attach(name, address);
+        withSwitch(lockedSwitch -> {
+            lockedSwitch.attach(name, address);
             hasNewPorts = true;
             ports.put(name, new Port(name, device));
-            return asked;
+            return lockedSwitch;
         });
-        descriptors.wake();
+        poller.wakeUp();
     }
 
     /** What the switch says to this; packets arrive at once. */
-    void deliver(Function<PacketSwitch, List<Delivery>> question) {
-        ask(asked -> {
-            write(question.apply(asked));
-            return asked;
+    void deliverFrom(Function<PacketSwitch, List<PacketDelivery>> action) {
+        withSwitch(lockedSwitch -> {
+            writeToDevices(action.apply(lockedSwitch));
+            return lockedSwitch;
         });
     }
 
     /** What the switch says to this. */
-    <T> T ask(Function<PacketSwitch, T> question) {
-        return locked(() -> {
+    <T> T withSwitch(Function<PacketSwitch, T> action) {
+        return withLock(() -> {
             if (failure != null) {
-                throw new IllegalStateException("the packet switch has ended", failure);
+                throw new IllegalStateException("The packet switch has failed", failure);
             }
             if (isClosing) {
-                throw new IllegalStateException("the network must be open, was closed");
+                throw new IllegalStateException("The network is closed");
             }
-            return question.apply(packets);
+            return action.apply(packetSwitch);
         });
     }
 
-    private <T extends @Nullable Object> T locked(Supplier<T> work) {
+    private <T extends @Nullable Object> T withLock(Supplier<T> work) {
         lock.lock();
         try {
             return work.get();
@@ -90,76 +90,76 @@ final class SwitchLoop implements AutoCloseable {
     }
 
     /** How many packets the kernel did not take. */
-    long refused() {
-        return locked(() -> refused);
+    long rejectedPackets() {
+        return withLock(() -> rejectedPackets);
     }
 
     private void run() {
         try {
-            while (prepare()) {
-                descriptors.await(waitNanos()).forEach(this::read);
-                locked(() -> write(packets.tick(System.nanoTime())));
+            while (refreshPortsIfOpen()) {
+                poller.awaitReadable(pollTimeoutNanos()).forEach(this::readBatch);
+                withLock(() -> writeToDevices(packetSwitch.tick(System.nanoTime())));
             }
         } catch (RuntimeException | Error failed) {
-            locked(() -> failure = failed);
+            withLock(() -> failure = failed);
         }
     }
 
-    private boolean prepare() {
-        return locked(() -> {
+    private boolean refreshPortsIfOpen() {
+        return withLock(() -> {
             if (hasNewPorts) {
-                descriptors.watch(new ArrayList<>(ports.values()));
+                poller.setPorts(new ArrayList<>(ports.values()));
                 hasNewPorts = false;
             }
             return !isClosing;
         });
     }
 
-    private long waitNanos() {
-        return Math.min(MOST_WAIT_NANOS, locked(() -> packets.waitNanos(System.nanoTime())));
+    private long pollTimeoutNanos() {
+        return Math.min(MAX_WAIT_NANOS, withLock(() -> packetSwitch.nanosUntilNextArrival(System.nanoTime())));
     }
 
-    private void read(Port port) {
+    private void readBatch(Port port) {
         int count = 0;
-        while (count < MOST_AT_ONCE && locked(() -> !isClosing && readOne(port))) {
+        while (count < MAX_PACKETS_PER_TURN && withLock(() -> !isClosing && readPacket(port))) {
             count++;
         }
     }
 
     /** Whether there was one. */
-    private boolean readOne(Port port) {
+    private boolean readPacket(Port port) {
         byte[] packet = port.device().read();
         if (packet != null) {
-            write(packets.receive(System.nanoTime(), port.node(), packet));
+            writeToDevices(packetSwitch.receive(System.nanoTime(), port.node(), packet));
         }
         return packet != null;
     }
 
     /** How many there were. */
-    private int write(List<Delivery> arriving) {
-        for (Delivery delivery : arriving) {
+    private int writeToDevices(List<PacketDelivery> deliveries) {
+        for (PacketDelivery delivery : deliveries) {
             Port port = ports.get(delivery.to());
             if (port == null || !port.device().write(delivery.packet())) {
-                refused++;
+                rejectedPackets++;
             }
         }
-        return arriving.size();
+        return deliveries.size();
     }
 
     /** Ends the thread, then closes the devices. */
     @Override
     public void close() {
-        locked(() -> isClosing = true);
-        descriptors.wake();
-        boolean hasEnded = Ending.await(thread, MOST_SECONDS_TO_END);
-        locked(() -> {
+        withLock(() -> isClosing = true);
+        poller.wakeUp();
+        boolean hasThreadExited = ResourceCleanup.joinUninterruptibly(thread, STOP_TIMEOUT_SECONDS);
+        withLock(() -> {
             ports.values().forEach(port -> port.device().close());
             ports.clear();
             return ports;
         });
-        if (hasEnded) {
+        if (hasThreadExited) {
             // Else it would wait for a descriptor whose number is soon somebody else's.
-            descriptors.close();
+            poller.close();
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.faults.namespaces;
 
-import dev.muster.faults.packet.Packet;
+import dev.muster.faults.packet.Ipv4Packet;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,20 +11,20 @@ import org.jspecify.annotations.Nullable;
  * or with this JVM. Not thread safe.
  */
 final class TunDevice implements AutoCloseable {
-    static final String CLONE = "/dev/net/tun";
+    static final String CLONE_DEVICE_PATH = "/dev/net/tun";
 
     /** The longest name of a device, IFNAMSIZ without its zero. */
-    private static final int LONGEST_NAME = 15;
+    private static final int MAX_NAME_LENGTH = 15;
 
     private static final long TUNSETIFF = 0x400454CAL;
     private static final short IFF_TUN = 1;
     private static final short IFF_NO_PI = 0x1000;
-    private static final int REQUEST_BYTES = 40;
-    private static final int MOST_BYTES = 65_536;
+    private static final int IFREQ_BYTES = 40;
+    private static final int MAX_PACKET_BYTES = 65_536;
 
     private final String name;
     private final int descriptor;
-    private final ByteBuffer buffer = LibC.buffer(MOST_BYTES);
+    private final ByteBuffer buffer = LibC.allocateNativeBuffer(MAX_PACKET_BYTES);
 
     private TunDevice(String name, int descriptor) {
         this.name = name;
@@ -34,18 +34,20 @@ final class TunDevice implements AutoCloseable {
     /** Makes one in the network namespace of this JVM. */
     static TunDevice open(String name) throws IOException {
         byte[] ascii = name.getBytes(StandardCharsets.US_ASCII);
-        if (ascii.length > LONGEST_NAME) {
-            throw new IllegalArgumentException("name must have at most " + LONGEST_NAME + " characters, was " + name);
+        if (ascii.length > MAX_NAME_LENGTH) {
+            throw new IllegalArgumentException(
+                    "name must have at most " + MAX_NAME_LENGTH + " characters, was " + name);
         }
-        int descriptor = LibC.open(CLONE, LibC.O_RDWR | LibC.O_NONBLOCK | LibC.O_CLOEXEC);
+        int descriptor = LibC.open(CLONE_DEVICE_PATH, LibC.O_RDWR | LibC.O_NONBLOCK | LibC.O_CLOEXEC);
         if (descriptor < 0) {
-            throw new IOException("cannot open " + CLONE + ": " + LibC.lastError());
+            throw new IOException("Failed to open " + CLONE_DEVICE_PATH + ": " + LibC.lastError());
         }
-        ByteBuffer request = LibC.buffer(REQUEST_BYTES).put(ascii).putShort(16, (short) (IFF_TUN | IFF_NO_PI));
+        ByteBuffer request =
+                LibC.allocateNativeBuffer(IFREQ_BYTES).put(ascii).putShort(16, (short) (IFF_TUN | IFF_NO_PI));
         if (LibC.ioctl(descriptor, TUNSETIFF, request.rewind()) < 0) {
             String error = LibC.lastError();
             LibC.close(descriptor);
-            throw new IOException("cannot make the TUN device " + name + ": " + error);
+            throw new IOException("Failed to create the TUN device " + name + ": " + error);
         }
         return new TunDevice(name, descriptor);
     }
@@ -60,7 +62,7 @@ final class TunDevice implements AutoCloseable {
 
     /** The next packet that was sent through it; null if there is none now. */
     byte @Nullable [] read() {
-        long length = LibC.read(descriptor, buffer.clear(), MOST_BYTES);
+        long length = LibC.read(descriptor, buffer.clear(), MAX_PACKET_BYTES);
         if (length <= 0) {
             return null;
         }
@@ -70,7 +72,7 @@ final class TunDevice implements AutoCloseable {
     }
 
     /** Lets a packet arrive through it; whether the device took it. */
-    boolean write(Packet packet) {
+    boolean write(Ipv4Packet packet) {
         packet.writeTo(buffer.clear());
         return LibC.write(descriptor, buffer.flip(), packet.length()) == packet.length();
     }

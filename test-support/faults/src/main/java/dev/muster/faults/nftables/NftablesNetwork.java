@@ -6,7 +6,7 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
-import dev.muster.faults.machine.LastWill;
+import dev.muster.faults.machine.JvmDeathHook;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
@@ -38,38 +38,43 @@ import java.util.concurrent.atomic.AtomicInteger;
  * </ul>
  */
 public final class NftablesNetwork implements FaultyNetwork {
-    private static final AtomicInteger SERIAL = new AtomicInteger();
-    private static final int MOST_NODES = 254;
+    private static final AtomicInteger TABLE_COUNTER = new AtomicInteger();
+    private static final int MAX_NODES = 254;
 
-    private final Tables tables;
-    private final Rules rules;
+    private final NftClient nftClient;
+    private final NftRuleBuilder rules;
     private final int port;
-    private final Held held;
-    private final Optional<String> noDuplication;
-    private final Map<String, Rules.End> ends = new LinkedHashMap<>();
+    private final Resources resources;
+    private final Optional<String> duplicationUnsupportedReason;
+    private final Map<String, NftRuleBuilder.Endpoint> endpoints = new LinkedHashMap<>();
     private final SortedMap<Direction, LinkState> states = new TreeMap<>();
     private int lastNumber;
     private boolean isClosed;
 
     /** What is given back at the end. */
-    private record Held(ClaimedBlock place, LastWill will) {
-        void giveBack() {
-            will.close();
-            place.close();
+    private record Resources(ClaimedBlock claimedBlock, JvmDeathHook deathHook) {
+        void release() {
+            deathHook.close();
+            claimedBlock.close();
         }
     }
 
-    private NftablesNetwork(Tables tables, Rules rules, int port, Held held, Optional<String> noDuplication) {
-        this.tables = tables;
+    private NftablesNetwork(
+            NftClient nftClient,
+            NftRuleBuilder rules,
+            int port,
+            Resources resources,
+            Optional<String> duplicationUnsupportedReason) {
+        this.nftClient = nftClient;
         this.rules = rules;
         this.port = port;
-        this.held = held;
-        this.noDuplication = noDuplication;
+        this.resources = resources;
+        this.duplicationUnsupportedReason = duplicationUnsupportedReason;
     }
 
     /** Why this machine cannot, as a clause after "because"; empty if it can. Asked anew each time, which takes some ms. */
     public static Optional<String> unavailable() {
-        return Tables.unavailable();
+        return NftClient.unavailableReason();
     }
 
     /**
@@ -78,40 +83,42 @@ public final class NftablesNetwork implements FaultyNetwork {
      * @throws IOException if the machine refuses; see {@link #unavailable}
      */
     public static NftablesNetwork open() throws IOException {
-        Optional<String> why = unavailable();
-        if (why.isPresent()) {
-            throw new IOException("nftables cannot be used, because " + why.get());
+        Optional<String> reason = unavailable();
+        if (reason.isPresent()) {
+            throw new IOException("nftables cannot be used, because " + reason.get());
         }
-        Tables tables = Tables.ofThisMachine();
-        tables.sweep();
-        ClaimedBlock place = ClaimedBlock.from(ProcessHandle.current().pid());
+        NftClient nftClient = NftClient.create();
+        nftClient.deleteOrphanedTables();
+        ClaimedBlock claimedBlock =
+                ClaimedBlock.claimFirstFree(ProcessHandle.current().pid());
         try {
-            return open(tables, place);
+            return open(nftClient, claimedBlock);
         } catch (IOException | RuntimeException e) {
-            place.close();
+            claimedBlock.close();
             throw e;
         }
     }
 
-    private static NftablesNetwork open(Tables tables, ClaimedBlock place) throws IOException {
-        String table = Tables.name(ProcessHandle.current().pid(), SERIAL.incrementAndGet());
-        Rules rules = new Rules(table, place.block());
-        int port = rules.block().freePort();
-        Optional<String> noDuplication = tables.cannotDuplicate();
-        LastWill will = tables.willToDelete(table);
+    private static NftablesNetwork open(NftClient nftClient, ClaimedBlock claimedBlock) throws IOException {
+        String table = NftClient.tableName(ProcessHandle.current().pid(), TABLE_COUNTER.incrementAndGet());
+        NftRuleBuilder rules = new NftRuleBuilder(table, claimedBlock.block());
+        int port = rules.block().findFreePort();
+        Optional<String> duplicationUnsupportedReason = nftClient.duplicationUnsupportedReason();
+        JvmDeathHook deathHook = nftClient.deleteOnJvmDeath(table);
         try {
-            tables.apply(rules.opening());
-            return new NftablesNetwork(tables, rules, port, new Held(place, will), noDuplication);
+            nftClient.apply(rules.createTableScript());
+            return new NftablesNetwork(
+                    nftClient, rules, port, new Resources(claimedBlock, deathHook), duplicationUnsupportedReason);
         } catch (IOException | RuntimeException e) {
             // One that was too slow may have made the table; if it cannot be deleted now, the will does it in the end.
-            tables.delete(table);
-            will.close();
+            nftClient.delete(table);
+            deathHook.close();
             throw e;
         }
     }
 
     /** What its table is called. */
-    String table() {
+    String tableName() {
         return rules.table();
     }
 
@@ -123,11 +130,11 @@ public final class NftablesNetwork implements FaultyNetwork {
     @Override
     public Optional<String> cannot(FaultKind kind) {
         return switch (kind) {
-            case DELAY -> Optional.of(Rules.NO_DELAY);
-            case REPLAY -> Optional.of(Rules.NO_REPLAY);
-            case REORDERING -> Optional.of(Rules.NO_REORDERING);
-            case DUPLICATION -> noDuplication;
-            case RESET -> Sockets.cannotClose();
+            case DELAY -> Optional.of(NftRuleBuilder.NO_DELAY);
+            case REPLAY -> Optional.of(NftRuleBuilder.NO_REPLAY);
+            case REORDERING -> Optional.of(NftRuleBuilder.NO_REORDERING);
+            case DUPLICATION -> duplicationUnsupportedReason;
+            case RESET -> ConnectionKiller.unavailableReason();
             default -> Optional.empty();
         };
     }
@@ -135,70 +142,71 @@ public final class NftablesNetwork implements FaultyNetwork {
     @Override
     public synchronized Attachment attach(String name) throws IOException {
         requireOpen();
-        Rules.End end = ends.get(name);
-        if (end == null) {
-            end = freeEnd();
-            ends.put(name, end);
+        NftRuleBuilder.Endpoint endpoint = endpoints.get(name);
+        if (endpoint == null) {
+            endpoint = allocateEndpoint();
+            endpoints.put(name, endpoint);
         }
-        return new Attachment(end.address(), port, end.address(), port, List.of());
+        return new Attachment(endpoint.address(), port, endpoint.address(), port, List.of());
     }
 
-    private Rules.End freeEnd() throws IOException {
-        while (lastNumber < MOST_NODES) {
+    private NftRuleBuilder.Endpoint allocateEndpoint() throws IOException {
+        while (lastNumber < MAX_NODES) {
             lastNumber++;
             String address = rules.block().address(lastNumber);
-            if (Block.isFree(address, port)) {
-                return new Rules.End(lastNumber, address);
+            if (AddressBlock.canBind(address, port)) {
+                return new NftRuleBuilder.Endpoint(lastNumber, address);
             }
         }
-        throw new IOException("no address of " + rules.block() + " with the port " + port + " free is left");
+        throw new IOException("No address left in " + rules.block() + " on which port " + port + " is free");
     }
 
     @Override
     public synchronized void set(Direction direction, LinkState state) {
         requireOpen();
-        Optional<String> why = Rules.cannot(state.faults());
-        if (why.isEmpty() && state.faults().duplication() > 0) {
-            why = noDuplication;
+        Optional<String> reason = NftRuleBuilder.unsupportedReason(state.faults());
+        if (reason.isEmpty() && state.faults().duplication() > 0) {
+            reason = duplicationUnsupportedReason;
         }
-        if (why.isPresent()) {
+        if (reason.isPresent()) {
             throw new UnsupportedOperationException(
-                    "nftables cannot do this on " + direction + ", because " + why.get());
+                    "nftables does not support this fault on " + direction + ", because " + reason.get());
         }
-        Rules.End from = end(direction.from());
-        Rules.End to = end(direction.to());
-        LinkState back = states.getOrDefault(direction.reversed(), LinkState.CLEAR);
+        NftRuleBuilder.Endpoint from = requireEndpoint(direction.from());
+        NftRuleBuilder.Endpoint to = requireEndpoint(direction.to());
+        LinkState reverseState = states.getOrDefault(direction.reversed(), LinkState.CLEAR);
         try {
-            tables.apply(rules.between(from, to, state, back));
+            nftClient.apply(rules.updateLinkScript(from, to, state, reverseState));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot set " + direction, e);
+            throw new UncheckedIOException("Failed to apply the nftables rules for " + direction, e);
         }
         states.put(direction, state);
     }
 
     @Override
-    public synchronized void reset(String one, String other) {
+    public synchronized void reset(String first, String second) {
         requireOpen();
-        Optional<String> why = Sockets.cannotClose();
-        if (why.isPresent()) {
-            throw new UnsupportedOperationException("connections cannot be reset, because " + why.get());
+        Optional<String> reason = ConnectionKiller.unavailableReason();
+        if (reason.isPresent()) {
+            throw new UnsupportedOperationException("connections cannot be reset, because " + reason.get());
         }
         try {
-            Sockets.closeBetween(end(one).address(), end(other).address());
+            ConnectionKiller.killConnectionsBetween(
+                    requireEndpoint(first).address(), requireEndpoint(second).address());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot reset " + one + " and " + other, e);
+            throw new UncheckedIOException("Failed to reset the connections between " + first + " and " + second, e);
         }
     }
 
     @Override
     public synchronized String describe() {
         StringBuilder text = new StringBuilder();
-        ends.forEach((name, end) -> text.append(
-                String.format(Locale.ROOT, "%s = %s, number %d in the rules%n", name, end.address(), end.number())));
+        endpoints.forEach((name, endpoint) -> text.append(String.format(
+                Locale.ROOT, "%s = %s, number %d in the rules%n", name, endpoint.address(), endpoint.number())));
         states.forEach((direction, state) ->
                 text.append(String.format(Locale.ROOT, "%s: %s %s%n", direction, state.passage(), state.faults())));
         try {
-            return isClosed ? text + "closed\n" : text + tables.list(rules.table());
+            return isClosed ? text + "closed\n" : text + nftClient.dumpTable(rules.table());
         } catch (IOException e) {
             return text + String.valueOf(e.getMessage()) + "\n";
         }
@@ -211,25 +219,26 @@ public final class NftablesNetwork implements FaultyNetwork {
         }
         isClosed = true;
         try {
-            tables.delete(rules.table());
-            held.giveBack();
+            nftClient.delete(rules.table());
+            resources.release();
         } catch (IOException e) {
             // Will and addresses stay, until this JVM ends.
-            throw new UncheckedIOException("cannot remove the table " + rules.table(), e);
+            throw new UncheckedIOException("Failed to delete the nftables table " + rules.table(), e);
         }
     }
 
-    private Rules.End end(String name) {
-        Rules.End end = ends.get(name);
-        if (end == null) {
-            throw new IllegalArgumentException("a node must be attached, was '" + name + "' with " + ends.keySet());
+    private NftRuleBuilder.Endpoint requireEndpoint(String name) {
+        NftRuleBuilder.Endpoint endpoint = endpoints.get(name);
+        if (endpoint == null) {
+            throw new IllegalArgumentException(
+                    "Node [" + name + "] is not attached; the attached nodes are " + endpoints.keySet());
         }
-        return end;
+        return endpoint;
     }
 
     private void requireOpen() {
         if (isClosed) {
-            throw new IllegalStateException("the network is closed");
+            throw new IllegalStateException("The network is closed");
         }
     }
 }

@@ -22,23 +22,23 @@ import org.jspecify.annotations.Nullable;
  * follow the law of the simulator's wire, with the packet's whole length as its size. Not thread safe: its owner locks.
  */
 public final class PacketSwitch {
-    private final RandomGenerator chance;
-    private final Line line;
-    private final Flows flows = new Flows();
+    private final RandomGenerator random;
+    private final InFlightQueue inFlight;
+    private final TcpFlowTable flows = new TcpFlowTable();
     private final SortedMap<String, Integer> addresses = new TreeMap<>();
     private final Map<Integer, String> names = new HashMap<>();
-    private final SortedMap<Direction, Link> links = new TreeMap<>();
-    private final Map<Long, Link> linksByAddresses = new HashMap<>();
-    private final Map<Drop, Long> strays = new EnumMap<>(Drop.class);
+    private final SortedMap<Direction, PacketLink> links = new TreeMap<>();
+    private final Map<Long, PacketLink> linksByAddresses = new HashMap<>();
+    private final Map<PacketDropReason, Long> unroutable = new EnumMap<>(PacketDropReason.class);
 
     /**
      * A switch without nodes.
      *
      * @param capacity how many packets may be under way at most, at least 1; one beyond that is dropped
      */
-    public PacketSwitch(RandomGenerator chance, int capacity) {
-        this.chance = chance;
-        this.line = new Line(capacity);
+    public PacketSwitch(RandomGenerator random, int capacity) {
+        this.random = random;
+        this.inFlight = new InFlightQueue(capacity);
     }
 
     /**
@@ -48,23 +48,23 @@ public final class PacketSwitch {
      */
     public void attach(String name, int address) {
         if (addresses.containsKey(name) || names.containsKey(address)) {
-            throw new IllegalArgumentException("name and address must be new, were " + name + " and " + address);
+            throw new IllegalArgumentException("name and address must not be in use, were " + name + " and " + address);
         }
         addresses.forEach((other, otherAddress) -> {
-            link(name, address, other, otherAddress);
-            link(other, otherAddress, name, address);
+            addLink(name, address, other, otherAddress);
+            addLink(other, otherAddress, name, address);
         });
         addresses.put(name, address);
         names.put(address, name);
     }
 
-    private void link(String from, int fromAddress, String to, int toAddress) {
-        Link link = new Link(to, line);
+    private void addLink(String from, int fromAddress, String to, int toAddress) {
+        PacketLink link = new PacketLink(to, inFlight);
         links.put(new Direction(from, to), link);
-        linksByAddresses.put(pair(fromAddress, toAddress), link);
+        linksByAddresses.put(addressPairKey(fromAddress, toAddress), link);
     }
 
-    private static long pair(int from, int to) {
+    private static long addressPairKey(int from, int to) {
         return (long) from << 32 | (to & 0xFFFFFFFFL);
     }
 
@@ -73,22 +73,22 @@ public final class PacketSwitch {
      *
      * @throws IllegalArgumentException if an end is not attached
      */
-    public void set(Direction direction, LinkState state) {
-        find(direction).set(state);
+    public void setState(Direction direction, LinkState state) {
+        requireLink(direction).setState(state);
     }
 
     /** What holds for a direction. */
     public LinkState state(Direction direction) {
-        return find(direction).state();
+        return requireLink(direction).state();
     }
 
     /** What a direction has counted. */
-    public LinkCount count(Direction direction) {
-        return find(direction).count();
+    public PacketLinkStats stats(Direction direction) {
+        return requireLink(direction).stats();
     }
 
-    private Link find(Direction direction) {
-        Link link = links.get(direction);
+    private PacketLink requireLink(Direction direction) {
+        PacketLink link = links.get(direction);
         if (link == null) {
             throw new IllegalArgumentException(
                     "both ends must be attached, were " + direction + "; attached are " + addresses.keySet());
@@ -102,72 +102,77 @@ public final class PacketSwitch {
     }
 
     /** What was dropped before it was on any link, by reason. */
-    public SortedMap<Drop, Long> strays() {
-        return Collections.unmodifiableSortedMap(new TreeMap<>(strays));
+    public SortedMap<PacketDropReason, Long> unroutableDrops() {
+        return Collections.unmodifiableSortedMap(new TreeMap<>(unroutable));
     }
 
     /** How many packets are under way. */
-    public int underWay() {
-        return line.size();
+    public int inFlightCount() {
+        return inFlight.size();
     }
 
     /** Takes what the node {@code from} sends; what arrives now, this packet or others. */
-    public List<Delivery> receive(long nowNanos, String from, byte[] bytes) {
-        long bits = chance.nextLong();
-        Optional<Packet> packet = Packet.of(bytes);
+    public List<PacketDelivery> receive(long nowNanos, String from, byte[] bytes) {
+        long randomBits = random.nextLong();
+        Optional<Ipv4Packet> packet = Ipv4Packet.parse(bytes);
         if (packet.isEmpty()) {
-            stray(Drop.NOT_IPV4);
+            countUnroutable(PacketDropReason.NOT_IPV4);
             return tick(nowNanos);
         }
-        return receive(nowNanos, bits, from, packet.get());
+        return receive(nowNanos, randomBits, from, packet.get());
     }
 
-    private List<Delivery> receive(long nowNanos, long bits, String from, Packet packet) {
-        Link link = linksByAddresses.get(pair(packet.source(), packet.destination()));
-        if (link == null || !from.equals(names.get(packet.source()))) {
-            stray(Drop.NO_NODE);
+    private List<PacketDelivery> receive(long nowNanos, long randomBits, String from, Ipv4Packet packet) {
+        PacketLink link = linksByAddresses.get(addressPairKey(packet.sourceAddress(), packet.destinationAddress()));
+        if (link == null || !from.equals(names.get(packet.sourceAddress()))) {
+            countUnroutable(PacketDropReason.NO_NODE);
             return tick(nowNanos);
         }
-        link.sent();
-        Segment segment = Segment.of(packet).orElse(null);
-        if (segment != null && flows.isBrokenFor(segment)) {
-            link.drop(Drop.RESET);
-            List<Delivery> arriving = new ArrayList<>(tick(nowNanos));
-            Flow.answer(segment).ifPresent(answer -> arriving.add(new Delivery(from, answer)));
-            return arriving;
+        link.countSent();
+        TcpSegment segment = TcpSegment.parse(packet).orElse(null);
+        if (segment != null && flows.trackAndCheckReset(segment)) {
+            link.countDrop(PacketDropReason.RESET);
+            List<PacketDelivery> deliveries = new ArrayList<>(tick(nowNanos));
+            TcpFlow.resetReplyTo(segment).ifPresent(resetReply -> deliveries.add(new PacketDelivery(from, resetReply)));
+            return deliveries;
         }
-        link.transmit(nowNanos, bits, packet);
+        link.transmit(nowNanos, randomBits, packet);
         return tick(nowNanos);
     }
 
-    private void stray(Drop reason) {
-        strays.merge(reason, 1L, Long::sum);
+    private void countUnroutable(PacketDropReason reason) {
+        unroutable.merge(reason, 1L, Long::sum);
     }
 
     /** What has arrived by now. */
-    public List<Delivery> tick(long nowNanos) {
-        List<Delivery> arriving = new ArrayList<>(1);
-        for (Line.UnderWay next = line.arrived(nowNanos); next != null; next = line.arrived(nowNanos)) {
-            Link link = next.link();
+    public List<PacketDelivery> tick(long nowNanos) {
+        List<PacketDelivery> deliveries = new ArrayList<>(1);
+        for (InFlightQueue.InFlightPacket next = inFlight.pollArrived(nowNanos);
+                next != null;
+                next = inFlight.pollArrived(nowNanos)) {
+            PacketLink link = next.link();
             if (link.state().isCut() && !passesCut(next.packet())) {
-                link.drop(Drop.CUT);
+                link.countDrop(PacketDropReason.CUT);
             } else {
-                link.arrived();
-                arriving.add(new Delivery(link.to(), next.packet()));
+                link.countArrived();
+                deliveries.add(new PacketDelivery(link.to(), next.packet()));
             }
         }
-        return arriving;
+        return deliveries;
     }
 
-    private boolean passesCut(Packet packet) {
-        @Nullable Link back = linksByAddresses.get(pair(packet.destination(), packet.source()));
-        boolean isOneWay = back != null && !back.state().isCut();
-        return isOneWay && Segment.of(packet).filter(Segment::isBareAck).isPresent();
+    private boolean passesCut(Ipv4Packet packet) {
+        @Nullable
+        PacketLink reverseLink =
+                linksByAddresses.get(addressPairKey(packet.destinationAddress(), packet.sourceAddress()));
+        boolean isOneWay = reverseLink != null && !reverseLink.state().isCut();
+        return isOneWay
+                && TcpSegment.parse(packet).filter(TcpSegment::isBareAck).isPresent();
     }
 
     /** How long until something arrives, if nothing is sent until then; {@link Long#MAX_VALUE} if nothing is under way. */
-    public long waitNanos(long nowNanos) {
-        return line.waitNanos(nowNanos);
+    public long nanosUntilNextArrival(long nowNanos) {
+        return inFlight.nanosUntilNextArrival(nowNanos);
     }
 
     /**
@@ -176,13 +181,13 @@ public final class PacketSwitch {
      *
      * @throws IllegalArgumentException if one is not attached
      */
-    public List<Delivery> reset(String one, String other) {
-        find(new Direction(one, other));
-        List<Delivery> arriving = new ArrayList<>();
-        for (Packet reset : flows.broken(addressOf(one), addressOf(other))) {
-            arriving.add(new Delivery(reset.destination() == addressOf(one) ? one : other, reset));
+    public List<PacketDelivery> reset(String first, String second) {
+        requireLink(new Direction(first, second));
+        List<PacketDelivery> deliveries = new ArrayList<>();
+        for (Ipv4Packet reset : flows.resetAllBetween(addressOf(first), addressOf(second))) {
+            deliveries.add(new PacketDelivery(reset.destinationAddress() == addressOf(first) ? first : second, reset));
         }
-        return arriving;
+        return deliveries;
     }
 
     private int addressOf(String name) {

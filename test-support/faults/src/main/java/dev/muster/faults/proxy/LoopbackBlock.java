@@ -15,11 +15,11 @@ import java.util.Optional;
  */
 final class LoopbackBlock implements AutoCloseable {
     /** Where a person can add addresses beforehand, on a system that has but one. */
-    private static final String FIXED = "127.64.0.";
+    private static final String FALLBACK_PREFIX = "127.64.0.";
 
-    private static final int MOST_ADDRESSES = 254;
-    private static final int LEAST_A = 64;
-    private static final int COUNT_A = 128;
+    private static final int MAX_ADDRESSES = 254;
+    private static final int MIN_SECOND_OCTET = 64;
+    private static final int SECOND_OCTET_COUNT = 128;
 
     private final String prefix;
     private final LoopbackClaim claim;
@@ -31,42 +31,42 @@ final class LoopbackBlock implements AutoCloseable {
     }
 
     /** The first free one, in an order that differs from process to process. */
-    static LoopbackBlock claim() throws IOException {
-        for (String prefix : candidates(ProcessHandle.current().pid())) {
-            Optional<LoopbackClaim> claim = LoopbackClaim.of(prefix + "1");
+    static LoopbackBlock claimFirstFree() throws IOException {
+        for (String prefix : candidatePrefixes(ProcessHandle.current().pid())) {
+            Optional<LoopbackClaim> claim = LoopbackClaim.tryAcquire(prefix + "1");
             if (claim.isPresent()) {
                 return new LoopbackBlock(prefix, claim.get());
             }
         }
-        throw new IOException("no block of loopback addresses is free");
+        throw new IOException("No block of loopback addresses is free");
     }
 
-    private static List<String> candidates(long pid) {
+    private static List<String> candidatePrefixes(long pid) {
         List<String> candidates = new ArrayList<>();
-        for (int i = 0; i < COUNT_A; i++) {
-            candidates.add("127." + (LEAST_A + (pid / 256 + i) % COUNT_A) + "." + pid % 256 + ".");
+        for (int i = 0; i < SECOND_OCTET_COUNT; i++) {
+            candidates.add("127." + (MIN_SECOND_OCTET + (pid / 256 + i) % SECOND_OCTET_COUNT) + "." + pid % 256 + ".");
         }
-        candidates.add(FIXED);
+        candidates.add(FALLBACK_PREFIX);
         return candidates;
     }
 
     /** Why there is none to be had on this machine, as a clause after "because"; empty if there is. */
-    static Optional<String> unavailable() {
-        boolean isAnyAddressOurs =
-                canBind("127." + LEAST_A + "." + ProcessHandle.current().pid() % 256 + ".1");
-        boolean areAddressesAdded = canBind(FIXED + "1") && canBind(FIXED + "2");
-        return isAnyAddressOurs || areAddressesAdded
+    static Optional<String> unavailableReason() {
+        boolean hasFullLoopbackRange = canBind(
+                "127." + MIN_SECOND_OCTET + "." + ProcessHandle.current().pid() % 256 + ".1");
+        boolean hasFallbackAliases = canBind(FALLBACK_PREFIX + "1") && canBind(FALLBACK_PREFIX + "2");
+        return hasFullLoopbackRange || hasFallbackAliases
                 ? Optional.empty()
-                : Optional.of("nothing can listen on loopback addresses other than 127.0.0.1 here; where the system has"
-                        + " ifconfig, 'sudo ifconfig lo0 alias " + FIXED + "1' adds one, and each node needs one: "
-                        + FIXED + "1, " + FIXED + "2 and so on");
+                : Optional.of("127.0.0.1 is the only usable loopback address; on systems with ifconfig, 'sudo "
+                        + "ifconfig lo0 alias " + FALLBACK_PREFIX + "1' adds another, and each node needs its own: "
+                        + FALLBACK_PREFIX + "1, " + FALLBACK_PREFIX + "2 and so on");
     }
 
     private static boolean canBind(String address) {
         try (ServerSocket probe = new ServerSocket()) {
             probe.bind(new InetSocketAddress(address, 0), 1);
             return true;
-        } catch (IOException refused) {
+        } catch (IOException unavailable) {
             return false;
         }
     }
@@ -76,9 +76,9 @@ final class LoopbackBlock implements AutoCloseable {
      *
      * @throws IOException if all are used
      */
-    InetAddress next() throws IOException {
-        if (used == MOST_ADDRESSES) {
-            throw new IOException("all " + MOST_ADDRESSES + " addresses of " + prefix + "x are used");
+    InetAddress allocateAddress() throws IOException {
+        if (used == MAX_ADDRESSES) {
+            throw new IOException("All " + MAX_ADDRESSES + " addresses of " + prefix + "x are in use");
         }
         used++;
         return InetAddress.getByName(prefix + used);

@@ -1,6 +1,6 @@
 package dev.muster.faults.proxy;
 
-import dev.muster.faults.machine.Ending;
+import dev.muster.faults.machine.ResourceCleanup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,44 +24,44 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The one thread of a proxy: accepts, reads, waits and writes without ever blocking on a connection, and carries out what
- * others ask of it between two rounds. {@link #call} and {@link #close} may be called from any thread.
+ * others ask of it between two rounds. {@link #callOnProxyThread} and {@link #close} may be called from any thread.
  */
 final class ProxyLoop implements AutoCloseable {
     /** The most connections at a time; while there are so many, further ones wait in the backlog of the system. */
-    static final int MOST_CONNECTIONS = 512;
+    static final int MAX_CONNECTIONS = 512;
 
     private static final int BACKLOG = 128;
     /** Small, so that a sender soon feels that nobody reads. */
-    private static final int RECEIVE_BYTES = 128 * 1024;
+    private static final int RECEIVE_BUFFER_BYTES = 128 * 1024;
 
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
     private static final long NANOS_PER_MILLI = 1_000_000;
-    private static final long ACCEPT_AGAIN_NANOS = 100 * NANOS_PER_MILLI;
+    private static final long ACCEPT_RETRY_NANOS = 100 * NANOS_PER_MILLI;
 
     /** A place where connections to one node are accepted. */
-    private record Gate(Switchboard.Place place, ServerSocketChannel channel) {}
+    private record Listener(ProxyRoutingTable.NodeAddresses addresses, ServerSocketChannel channel) {}
 
-    private final Switchboard switchboard;
+    private final ProxyRoutingTable routingTable;
     private final Selector selector;
-    private final ByteBuffer scratch = ByteBuffer.allocateDirect(StreamFaults.MOST_BYTES);
+    private final ByteBuffer scratch = ByteBuffer.allocateDirect(StreamFaults.MAX_CHUNK_BYTES);
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final List<SelectionKey> gates = new ArrayList<>();
-    private final List<Relay> relays = new ArrayList<>();
+    private final List<SelectionKey> listenerKeys = new ArrayList<>();
+    private final List<ProxiedConnection> connections = new ArrayList<>();
     private final Thread thread;
-    private boolean isRefusing;
-    private long acceptAgainNanos;
+    private boolean isAcceptPaused;
+    private long acceptRetryNanos;
     private volatile boolean isClosed;
-    private volatile @Nullable String lastProblem;
+    private volatile @Nullable String lastError;
 
-    private ProxyLoop(Switchboard switchboard, Selector selector) {
-        this.switchboard = switchboard;
+    private ProxyLoop(ProxyRoutingTable routingTable, Selector selector) {
+        this.routingTable = routingTable;
         this.selector = selector;
         this.thread = new Thread(this::run, "muster-proxy");
-        this.acceptAgainNanos = System.nanoTime();
+        this.acceptRetryNanos = System.nanoTime();
     }
 
-    static ProxyLoop start(Switchboard switchboard) throws IOException {
-        ProxyLoop loop = new ProxyLoop(switchboard, Selector.open());
+    static ProxyLoop start(ProxyRoutingTable routingTable) throws IOException {
+        ProxyLoop loop = new ProxyLoop(routingTable, Selector.open());
         loop.thread.setDaemon(true);
         loop.thread.start();
         return loop;
@@ -72,21 +72,22 @@ final class ProxyLoop implements AutoCloseable {
      *
      * @throws IllegalStateException if the proxy has ended
      */
-    <T> T call(Callable<T> task) {
+    <T> T callOnProxyThread(Callable<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        tasks.add(() -> answer(task, result));
-        wake();
+        tasks.add(() -> runAndComplete(task, result));
+        wakeUpSelector();
         if (isClosed) {
-            String why = lastProblem == null ? "" : "; its last problem was: " + lastProblem;
-            result.completeExceptionally(new IllegalStateException("the proxy has ended" + why));
+            String detail = lastError == null ? "" : "; its last error was: " + lastError;
+            result.completeExceptionally(new IllegalStateException("The proxy has stopped" + detail));
         }
         try {
-            return result.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while the proxy was asked", interrupted);
-        } catch (TimeoutException late) {
-            throw new IllegalStateException("the proxy did not answer within " + PATIENCE_SECONDS + " s", late);
+            throw new IllegalStateException("Interrupted while waiting for the proxy thread", interrupted);
+        } catch (TimeoutException timeout) {
+            throw new IllegalStateException(
+                    "The proxy thread did not respond within " + TIMEOUT_SECONDS + " s", timeout);
         } catch (ExecutionException failure) {
             throw failure.getCause() instanceof RuntimeException cause
                     ? cause
@@ -94,17 +95,17 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    private synchronized void wake() {
+    private synchronized void wakeUpSelector() {
         if (selector.isOpen()) {
             selector.wakeup();
         }
     }
 
     private synchronized void closeSelector() {
-        Ending.closeQuietly(selector);
+        ResourceCleanup.closeQuietly(selector);
     }
 
-    private static <T> void answer(Callable<T> task, CompletableFuture<T> result) {
+    private static <T> void runAndComplete(Callable<T> task, CompletableFuture<T> result) {
         try {
             result.complete(task.call());
         } catch (Exception failure) {
@@ -112,15 +113,16 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    /** Accepts connections to {@code place} from now on. */
-    void listen(Switchboard.Place place) throws IOException {
+    /** Accepts connections to {@code addresses} from now on. */
+    void listen(ProxyRoutingTable.NodeAddresses addresses) throws IOException {
         ServerSocketChannel channel = ServerSocketChannel.open();
         try {
-            channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BYTES);
+            channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-            channel.bind(place.known(), BACKLOG);
+            channel.bind(addresses.advertised(), BACKLOG);
             channel.configureBlocking(false);
-            call(() -> gates.add(channel.register(selector, acceptable(), new Gate(place, channel))));
+            callOnProxyThread(() -> listenerKeys.add(
+                    channel.register(selector, acceptInterestOps(), new Listener(addresses, channel))));
         } catch (IOException | RuntimeException failure) {
             channel.close();
             throw failure;
@@ -128,55 +130,57 @@ final class ProxyLoop implements AutoCloseable {
     }
 
     /** Resets all connections whose opener sends by one of the two. In the thread of the proxy. */
-    void reset(Link one, Link other) {
-        relays.stream().filter(relay -> relay.goes(one) || relay.goes(other)).forEach(Relay::reset);
-        flush();
+    void resetConnections(ProxyLink forward, ProxyLink reverse) {
+        connections.stream()
+                .filter(connection -> connection.wasOpenedAlong(forward) || connection.wasOpenedAlong(reverse))
+                .forEach(ProxiedConnection::reset);
+        completePendingCloses();
     }
 
     /** A closed channel says goodbye only at the next selection. */
-    private void flush() {
+    private void completePendingCloses() {
         try {
             selector.selectNow();
             selector.selectedKeys().clear();
         } catch (IOException failure) {
-            lastProblem = failure.toString();
+            lastError = failure.toString();
         }
     }
 
     /** All connections, for a person. In the thread of the proxy. */
     String describe() {
-        String problem = lastProblem == null ? "" : "\nlast problem: " + lastProblem;
-        return relays.size() + " connections" + (isRefusing ? ", no more are accepted now" : "") + problem
-                + relays.stream().map(relay -> "\n  " + relay).collect(Collectors.joining());
+        String problem = lastError == null ? "" : "\nlast error: " + lastError;
+        return connections.size() + " connections" + (isAcceptPaused ? ", no more are accepted now" : "") + problem
+                + connections.stream().map(connection -> "\n  " + connection).collect(Collectors.joining());
     }
 
     private void run() {
         try {
             while (!isClosed) {
-                round();
+                runOnce();
             }
         } catch (IOException | RuntimeException failure) {
-            lastProblem = failure.toString();
+            lastError = failure.toString();
         } finally {
-            end();
+            shutDown();
         }
     }
 
-    private void round() throws IOException {
+    private void runOnce() throws IOException {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
         }
         long nowNanos = System.nanoTime();
         long waitNanos = Long.MAX_VALUE;
-        for (Relay relay : relays) {
-            attempt(relay, () -> relay.pump(nowNanos));
-            waitNanos = Math.min(waitNanos, relay.nanosToNext(nowNanos));
+        for (ProxiedConnection connection : connections) {
+            runOrReset(connection, () -> connection.pump(nowNanos));
+            waitNanos = Math.min(waitNanos, connection.nanosUntilNextWrite(nowNanos));
         }
-        relays.removeIf(Relay::isEnded);
-        admit(nowNanos);
-        select(isRefusing ? Math.min(waitNanos, ACCEPT_AGAIN_NANOS) : waitNanos);
+        connections.removeIf(ProxiedConnection::isEnded);
+        updateAcceptInterest(nowNanos);
+        select(isAcceptPaused ? Math.min(waitNanos, ACCEPT_RETRY_NANOS) : waitNanos);
         for (SelectionKey key : selector.selectedKeys()) {
-            handle(key, System.nanoTime());
+            onKeyReady(key, System.nanoTime());
         }
         selector.selectedKeys().clear();
     }
@@ -192,59 +196,60 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    private void handle(SelectionKey key, long nowNanos) {
+    private void onKeyReady(SelectionKey key, long nowNanos) {
         if (!key.isValid()) {
             return;
         }
-        if (key.attachment() instanceof Relay relay) {
-            attempt(relay, () -> relay.ready(key, scratch, nowNanos));
-        } else if (key.attachment() instanceof Gate gate) {
-            accept(gate, nowNanos);
+        if (key.attachment() instanceof ProxiedConnection connection) {
+            runOrReset(connection, () -> connection.onKeyReady(key, scratch, nowNanos));
+        } else if (key.attachment() instanceof Listener listener) {
+            accept(listener, nowNanos);
         }
     }
 
-    private void attempt(Relay relay, Runnable work) {
+    private void runOrReset(ProxiedConnection connection, Runnable work) {
         try {
             work.run();
         } catch (RuntimeException failure) {
-            lastProblem = relay + ": " + failure;
-            relay.reset();
+            lastError = connection + ": " + failure;
+            connection.reset();
         }
     }
 
-    private void accept(Gate gate, long nowNanos) {
+    private void accept(Listener listener, long nowNanos) {
         SocketChannel accepted = null;
         try {
-            accepted = gate.channel().accept();
+            accepted = listener.channel().accept();
             if (accepted != null) {
                 InetAddress from = ((InetSocketAddress) accepted.getRemoteAddress()).getAddress();
-                relays.add(new Relay(selector, accepted, switchboard.route(from, gate.place()), nowNanos));
+                connections.add(new ProxiedConnection(
+                        selector, accepted, routingTable.route(from, listener.addresses()), nowNanos));
             }
         } catch (IOException failure) {
             // The opener has gone already, or there are too many open files: the second would come again at once.
-            lastProblem = "cannot accept: " + failure;
-            acceptAgainNanos = nowNanos + ACCEPT_AGAIN_NANOS;
-            Ending.closeQuietly(accepted);
+            lastError = "Failed to accept a connection: " + failure;
+            acceptRetryNanos = nowNanos + ACCEPT_RETRY_NANOS;
+            ResourceCleanup.closeQuietly(accepted);
         }
     }
 
-    private void admit(long nowNanos) {
-        boolean shallRefuse = relays.size() >= MOST_CONNECTIONS || acceptAgainNanos - nowNanos > 0;
-        if (shallRefuse != isRefusing) {
-            isRefusing = shallRefuse;
-            gates.forEach(gate -> gate.interestOps(acceptable()));
+    private void updateAcceptInterest(long nowNanos) {
+        boolean shouldPause = connections.size() >= MAX_CONNECTIONS || acceptRetryNanos - nowNanos > 0;
+        if (shouldPause != isAcceptPaused) {
+            isAcceptPaused = shouldPause;
+            listenerKeys.forEach(listener -> listener.interestOps(acceptInterestOps()));
         }
     }
 
-    private int acceptable() {
-        return isRefusing ? 0 : SelectionKey.OP_ACCEPT;
+    private int acceptInterestOps() {
+        return isAcceptPaused ? 0 : SelectionKey.OP_ACCEPT;
     }
 
-    private void end() {
+    private void shutDown() {
         isClosed = true;
-        relays.forEach(Relay::reset);
-        gates.forEach(gate -> Ending.closeQuietly(gate.channel()));
-        flush();
+        connections.forEach(ProxiedConnection::reset);
+        listenerKeys.forEach(listener -> ResourceCleanup.closeQuietly(listener.channel()));
+        completePendingCloses();
         closeSelector();
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
@@ -255,7 +260,7 @@ final class ProxyLoop implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        wake();
-        Ending.await(thread, PATIENCE_SECONDS);
+        wakeUpSelector();
+        ResourceCleanup.joinUninterruptibly(thread, TIMEOUT_SECONDS);
     }
 }

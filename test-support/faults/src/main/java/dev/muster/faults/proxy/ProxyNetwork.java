@@ -42,32 +42,32 @@ import java.util.Optional;
  * <p>There are at most 512 connections at a time, of at most 512 KiB each; further ones wait. All of it ends with this JVM.
  */
 public final class ProxyNetwork implements FaultyNetwork {
-    private static final int KNOWN_PORT = 25_520;
+    private static final int FIRST_ADVERTISED_PORT = 25_520;
     private static final int PORT_PAIRS = 8;
-    private static final Map<FaultKind, String> CANNOT = Map.of(
+    private static final Map<FaultKind, String> UNSUPPORTED_REASONS = Map.of(
             FaultKind.LOSS,
-            "a stream through a proxy loses nothing: what the proxy left out, nobody would send again",
+            "the proxy forwards TCP streams, and bytes that it dropped would never be retransmitted",
             FaultKind.DUPLICATION,
-            "a stream through a proxy has each byte once: packets end at the proxy",
+            "the proxy forwards TCP streams, which deliver each byte once",
             FaultKind.REPLAY,
-            "a stream through a proxy has each byte once: packets end at the proxy",
+            "the proxy forwards TCP streams, which deliver each byte once",
             FaultKind.REORDERING,
-            "a stream through a proxy is in order: packets end at the proxy");
+            "the proxy forwards TCP streams, which deliver bytes in order");
 
     private final LoopbackBlock block;
-    private final Switchboard switchboard;
+    private final ProxyRoutingTable routingTable;
     private final ProxyLoop loop;
     private final Map<String, Attachment> attachments = new LinkedHashMap<>();
 
-    private ProxyNetwork(LoopbackBlock block, Switchboard switchboard, ProxyLoop loop) {
+    private ProxyNetwork(LoopbackBlock block, ProxyRoutingTable routingTable, ProxyLoop loop) {
         this.block = block;
-        this.switchboard = switchboard;
+        this.routingTable = routingTable;
         this.loop = loop;
     }
 
     /** Why there is no such network on this machine, as a clause after "because"; empty if there is. */
     public static Optional<String> unavailable() {
-        return LoopbackBlock.unavailable();
+        return LoopbackBlock.unavailableReason();
     }
 
     /**
@@ -77,10 +77,10 @@ public final class ProxyNetwork implements FaultyNetwork {
      * @throws IOException if the machine refuses
      */
     public static ProxyNetwork open(long seed) throws IOException {
-        LoopbackBlock block = LoopbackBlock.claim();
+        LoopbackBlock block = LoopbackBlock.claimFirstFree();
         try {
-            Switchboard switchboard = new Switchboard(seed);
-            return new ProxyNetwork(block, switchboard, ProxyLoop.start(switchboard));
+            ProxyRoutingTable routingTable = new ProxyRoutingTable(seed);
+            return new ProxyNetwork(block, routingTable, ProxyLoop.start(routingTable));
         } catch (IOException failure) {
             block.close();
             throw failure;
@@ -94,39 +94,39 @@ public final class ProxyNetwork implements FaultyNetwork {
 
     @Override
     public Optional<String> cannot(FaultKind kind) {
-        return Optional.ofNullable(CANNOT.get(kind));
+        return Optional.ofNullable(UNSUPPORTED_REASONS.get(kind));
     }
 
     @Override
     public synchronized Attachment attach(String name) throws IOException {
-        Attachment known = attachments.get(name);
-        if (known == null) {
-            known = attached(name, block.next());
-            attachments.put(name, known);
+        Attachment existing = attachments.get(name);
+        if (existing == null) {
+            existing = listenOnFreePort(name, block.allocateAddress());
+            attachments.put(name, existing);
         }
-        return known;
+        return existing;
     }
 
-    private Attachment attached(String name, InetAddress address) throws IOException {
-        IOException last = new IOException("no port was tried");
+    private Attachment listenOnFreePort(String name, InetAddress address) throws IOException {
+        IOException lastFailure = new IOException("no port was tried");
         for (int pair = 0; pair < PORT_PAIRS; pair++) {
-            int port = KNOWN_PORT + 2 * pair;
-            Switchboard.Place place = new Switchboard.Place(
+            int port = FIRST_ADVERTISED_PORT + 2 * pair;
+            ProxyRoutingTable.NodeAddresses addresses = new ProxyRoutingTable.NodeAddresses(
                     name, new InetSocketAddress(address, port), new InetSocketAddress(address, port + 1));
             try {
-                requireFree(place.real());
-                loop.listen(place);
-                loop.call(() -> {
-                    switchboard.add(place);
-                    return place;
+                requireFree(addresses.bound());
+                loop.listen(addresses);
+                loop.callOnProxyThread(() -> {
+                    routingTable.addNode(addresses);
+                    return addresses;
                 });
                 String host = address.getHostAddress();
                 return new Attachment(host, port, host, port + 1, List.of());
-            } catch (IOException taken) {
-                last = taken;
+            } catch (IOException bindFailure) {
+                lastFailure = bindFailure;
             }
         }
-        throw new IOException("no free port for " + name + " at " + address.getHostAddress(), last);
+        throw new IOException("No free port for " + name + " at " + address.getHostAddress(), lastFailure);
     }
 
     private static void requireFree(InetSocketAddress address) throws IOException {
@@ -138,34 +138,35 @@ public final class ProxyNetwork implements FaultyNetwork {
     @Override
     public synchronized void set(Direction direction, LinkState state) {
         requireAttached(direction);
-        requirePossible(state.faults());
-        loop.call(() -> {
-            switchboard.set(direction, state, System.nanoTime());
+        requireSupported(state.faults());
+        loop.callOnProxyThread(() -> {
+            routingTable.setState(direction, state, System.nanoTime());
             return state;
         });
     }
 
-    private static void requirePossible(LinkFaults faults) {
-        requirePossible(faults.loss() > 0, FaultKind.LOSS);
-        requirePossible(faults.duplication() > 0, FaultKind.DUPLICATION);
-        requirePossible(faults.replay() > 0, FaultKind.REPLAY);
-        requirePossible(!faults.reordering().equals(Reordering.NONE), FaultKind.REORDERING);
+    private static void requireSupported(LinkFaults faults) {
+        rejectIfRequested(faults.loss() > 0, FaultKind.LOSS);
+        rejectIfRequested(faults.duplication() > 0, FaultKind.DUPLICATION);
+        rejectIfRequested(faults.replay() > 0, FaultKind.REPLAY);
+        rejectIfRequested(!faults.reordering().equals(Reordering.NONE), FaultKind.REORDERING);
     }
 
-    private static void requirePossible(boolean isAsked, FaultKind kind) {
-        if (isAsked) {
+    private static void rejectIfRequested(boolean isRequested, FaultKind kind) {
+        if (isRequested) {
             throw new UnsupportedOperationException(
-                    "no " + kind.word() + " in mode PROXY, because " + CANNOT.get(kind));
+                    "Mode PROXY does not support " + kind.word() + ", because " + UNSUPPORTED_REASONS.get(kind));
         }
     }
 
     @Override
-    public synchronized void reset(String one, String other) {
-        Direction there = new Direction(one, other);
-        requireAttached(there);
-        loop.call(() -> {
-            loop.reset(switchboard.link(there), switchboard.link(there.reversed()));
-            return there;
+    public synchronized void reset(String first, String second) {
+        Direction forward = new Direction(first, second);
+        requireAttached(forward);
+        loop.callOnProxyThread(() -> {
+            loop.resetConnections(
+                    routingTable.getOrCreateLink(forward), routingTable.getOrCreateLink(forward.reversed()));
+            return forward;
         });
     }
 
@@ -182,13 +183,13 @@ public final class ProxyNetwork implements FaultyNetwork {
     @Override
     public synchronized String describe() {
         StringBuilder text = new StringBuilder("proxy on " + block);
-        attachments.forEach((name, at) -> text.append('\n')
+        attachments.forEach((name, attachment) -> text.append('\n')
                 .append(name)
                 .append(" at ")
-                .append(at.address())
+                .append(attachment.address())
                 .append(" -> ")
-                .append(at.bindPort()));
-        return text + "\n" + loop.call(() -> switchboard.describe() + "\n" + loop.describe());
+                .append(attachment.bindPort()));
+        return text + "\n" + loop.callOnProxyThread(() -> routingTable.describe() + "\n" + loop.describe());
     }
 
     /** Resets all connections and stops listening. */

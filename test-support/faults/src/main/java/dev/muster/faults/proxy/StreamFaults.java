@@ -16,18 +16,18 @@ final class StreamFaults {
     /** What a chunk holds at most where chance or the line counts chunks: the content of one packet on Ethernet. */
     static final int SEGMENT_BYTES = 1460;
     /** What a chunk holds at most otherwise. */
-    static final int MOST_BYTES = 64 * 1024;
+    static final int MAX_CHUNK_BYTES = 64 * 1024;
     /** A narrow line is not taken by one chunk for longer than one part in so many of a second. */
     private static final int CHUNKS_PER_SECOND = 20;
 
-    private long random;
+    private long randomState;
     private LinkState state = LinkState.CLEAR;
-    private long lineFreeNanos;
-    private int changes;
+    private long busyUntilNanos;
+    private int stateVersion;
 
     /** Draws from {@code seed}. */
     StreamFaults(long seed) {
-        this.random = Chance.mixed(seed);
+        this.randomState = Chance.mixed(seed);
     }
 
     /**
@@ -36,13 +36,13 @@ final class StreamFaults {
      * @param dueNanos the instant before which it does not go on
      * @param flippedBit which of its bits flips, counted from the first of the first byte; -1 = none
      */
-    record Verdict(long dueNanos, int flippedBit) {}
+    record ChunkDecision(long dueNanos, int flippedBit) {}
 
     /** Replaces what holds. Chunks that have arrived keep their delay and their bits, but not their turn on the line. */
-    void set(LinkState next, long nowNanos) {
-        state = next;
-        lineFreeNanos = nowNanos;
-        changes++;
+    void setState(LinkState newState, long nowNanos) {
+        state = newState;
+        busyUntilNanos = nowNanos;
+        stateVersion++;
     }
 
     /** What holds. */
@@ -50,9 +50,9 @@ final class StreamFaults {
         return state;
     }
 
-    /** How often {@link #set} was called: a turn on the line from an earlier count is void. */
-    int changes() {
-        return changes;
+    /** How often {@link #setState} was called: a turn on the line from an earlier count is void. */
+    int stateVersion() {
+        return stateVersion;
     }
 
     /** Whether nothing goes on. */
@@ -61,19 +61,19 @@ final class StreamFaults {
     }
 
     /** How many bytes the next chunk may hold, at least 1. */
-    int mostBytes() {
+    int maxChunkBytes() {
         LinkFaults faults = state.faults();
         if (faults.bandwidth().isLimited()) {
-            long fair = faults.bandwidth().bytesPerSecond() / CHUNKS_PER_SECOND;
-            return (int) Math.max(1, Math.min(SEGMENT_BYTES, fair));
+            long bytesPerSlot = faults.bandwidth().bytesPerSecond() / CHUNKS_PER_SECOND;
+            return (int) Math.max(1, Math.min(SEGMENT_BYTES, bytesPerSlot));
         }
-        return faults.corruption() > 0 ? SEGMENT_BYTES : MOST_BYTES;
+        return faults.corruption() > 0 ? SEGMENT_BYTES : MAX_CHUNK_BYTES;
     }
 
     /** How many bytes of one connection may wait, of {@code capacity}; at least one chunk. */
-    int mostWaiting(int capacity) {
-        long queue = state.faults().bandwidth().queueBytes();
-        return (int) Math.max(mostBytes(), Math.min(capacity, queue));
+    int maxBufferedBytes(int capacity) {
+        long queueBytes = state.faults().bandwidth().queueBytes();
+        return (int) Math.max(maxChunkBytes(), Math.min(capacity, queueBytes));
     }
 
     /**
@@ -81,9 +81,9 @@ final class StreamFaults {
      *
      * @param previousDueNanos when the one before it in its connection is due; for the first, any instant that is past
      */
-    Verdict arrived(long nowNanos, long previousDueNanos, int bytes) {
-        random += Chance.STEP;
-        long bits = Chance.mixed(random);
+    ChunkDecision onChunkArrived(long nowNanos, long previousDueNanos, int bytes) {
+        randomState += Chance.STEP;
+        long bits = Chance.mixed(randomState);
         LinkFaults faults = state.faults();
         long dueNanos = nowNanos + faults.delay().drawn(bits);
         if (previousDueNanos - dueNanos > 0) {
@@ -91,20 +91,20 @@ final class StreamFaults {
         }
         boolean isCorrupted = bytes > 0 && Chance.unit(Chance.mixed(bits + 2)) < faults.corruption();
         int bit = isCorrupted ? (int) Chance.below(Chance.mixed(bits + 3), 8L * bytes) : -1;
-        return new Verdict(dueNanos, bit);
+        return new ChunkDecision(dueNanos, bit);
     }
 
     /**
      * Takes the line for a chunk that is due, and returns the instant at which its last byte has passed. Call it in the
      * order in which chunks are to go, while nothing is cut.
      */
-    long takeLine(long dueNanos, int bytes) {
+    long reserveBandwidth(long dueNanos, int bytes) {
         Bandwidth bandwidth = state.faults().bandwidth();
         if (!bandwidth.isLimited() || bytes == 0) {
             return dueNanos;
         }
-        long startNanos = lineFreeNanos - dueNanos > 0 ? lineFreeNanos : dueNanos;
-        lineFreeNanos = startNanos + bandwidth.nanosFor(bytes);
-        return lineFreeNanos;
+        long startNanos = busyUntilNanos - dueNanos > 0 ? busyUntilNanos : dueNanos;
+        busyUntilNanos = startNanos + bandwidth.nanosFor(bytes);
+        return busyUntilNanos;
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.muster.faults.Direction;
 import dev.muster.faults.LinkState;
-import dev.muster.faults.machine.Program;
+import dev.muster.faults.machine.SystemProgram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ class NamespaceCleanUpTest {
         assertThatThrownBy(() -> network.attach("n3")).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> network.set(new Direction("n1", "n2"), LinkState.CLEAR))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("was closed");
+                .hasMessageContaining("The network is closed");
     }
 
     @Test
@@ -120,29 +120,30 @@ class NamespaceCleanUpTest {
     }
 
     @Test
-    void a_command_that_fails_is_named_with_what_it_printed() throws IOException {
-        assumeTrue(Program.named("ip").isPresent(), "there is no command ip");
+    void a_failed_command_is_reported_with_its_output() throws IOException {
+        assumeTrue(SystemProgram.find("ip").isPresent(), "there is no command ip");
 
-        assertThatThrownBy(() -> Command.run(Command.of("ip", "link", "show", "dev", "nosuchdevice"), ""))
+        assertThatThrownBy(() ->
+                        CheckedCommand.run(CheckedCommand.commandLine("ip", "link", "show", "dev", "nosuchdevice"), ""))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("ip link show dev nosuchdevice] failed: ")
                 .hasMessageContaining("does not exist");
     }
 
     @Test
-    void root_without_the_capabilities_is_told_which_is_missing(@TempDir Path folder) throws IOException {
+    void the_missing_capability_is_reported(@TempDir Path folder) throws IOException {
         Path status = folder.resolve("status");
 
-        assertThat(Requirements.missingCapability(Files.writeString(status, "CapEff:\t000001ffffffffff\n")))
+        assertThat(NamespaceRequirements.checkCapabilities(Files.writeString(status, "CapEff:\t000001ffffffffff\n")))
                 .isEmpty();
-        assertThat(Requirements.missingCapability(Files.writeString(status, "CapEff:\t00000000a80425fb\n")))
+        assertThat(NamespaceRequirements.checkCapabilities(Files.writeString(status, "CapEff:\t00000000a80425fb\n")))
                 .contains("root lacks CAP_NET_ADMIN here");
-        assertThat(Requirements.missingCapability(Files.writeString(status, "CapEff:\t00000000a80435fb\n")))
+        assertThat(NamespaceRequirements.checkCapabilities(Files.writeString(status, "CapEff:\t00000000a80435fb\n")))
                 .contains("root lacks CAP_SYS_ADMIN here");
     }
 
     @Test
-    void a_network_that_an_interrupted_thread_closes_leaves_nothing_either() throws IOException {
+    void closing_on_an_interrupted_thread_leaves_nothing_behind() throws IOException {
         assumeItIsPossible();
         NamespaceNetwork network = NamespaceNetwork.open(1);
         network.attach("n1");
@@ -158,7 +159,7 @@ class NamespaceCleanUpTest {
     }
 
     @Test
-    void ends_that_are_not_attached_are_refused() throws IOException {
+    void unattached_nodes_are_rejected() throws IOException {
         assumeItIsPossible();
         try (NamespaceNetwork network = NamespaceNetwork.open(1)) {
             network.attach("n1");

@@ -126,7 +126,7 @@ class NamespaceNetworkTest {
 
     @Test
     @Tag("slow")
-    void a_fifth_is_lost_when_that_is_asked_for_and_nothing_on_the_way_back() {
+    void loss_drops_a_fifth_of_datagrams_in_one_direction_only() {
         set(THERE, NONE.withLoss(0.2));
 
         MeterFigures there = datagramsThere(COUNT, COUNT);
@@ -139,7 +139,7 @@ class NamespaceNetworkTest {
 
     @Test
     @Tag("slow")
-    void a_third_arrives_twice_when_that_is_asked_for() {
+    void duplication_delivers_a_third_of_datagrams_twice() {
         set(THERE, NONE.withDuplication(0.3));
 
         MeterFigures figures = datagramsThere(COUNT, COUNT + 1);
@@ -150,7 +150,7 @@ class NamespaceNetworkTest {
 
     @Test
     @Tag("slow")
-    void earlier_datagrams_arrive_again_when_that_is_asked_for() {
+    void replay_delivers_earlier_datagrams_again() {
         set(THERE, NONE.withReplay(0.3));
 
         MeterFigures figures = datagramsThere(COUNT, COUNT + 1);
@@ -160,7 +160,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void each_datagram_takes_its_delay_and_they_stay_in_order_without_a_range() {
+    void a_fixed_delay_delays_each_datagram_and_keeps_the_order() {
         set(THERE, NONE.withDelay(Delay.between(40 * MILLIS, 40 * MILLIS)));
 
         MeterFigures figures = datagramsThere(COUNT / 2, COUNT / 2);
@@ -184,7 +184,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_tenth_is_overtaken_when_that_is_asked_for() {
+    void reordering_holds_back_a_tenth_of_datagrams() {
         set(THERE, NONE.withReordering(new Reordering(0.1, 10 * MILLIS)));
 
         MeterFigures figures = datagramsThere(COUNT, COUNT);
@@ -208,7 +208,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_stream_survives_corruption_and_loss_since_tcp_rejects_and_sends_again() {
+    void a_tcp_stream_survives_corruption_and_loss_by_retransmission() {
         openThere();
         set(THERE, NONE.withCorruption(0.02).withLoss(0.01));
         long before = receiver.askNumbers("counters").get("tcpChecksumErrors");
@@ -224,7 +224,7 @@ class NamespaceNetworkTest {
 
     @Test
     @Tag("slow")
-    void a_narrow_link_carries_its_bytes_per_second_and_drops_what_finds_the_queue_full() {
+    void a_bandwidth_limit_caps_the_rate_and_drops_when_the_queue_is_full() {
         set(THERE, NONE.withBandwidth(new Bandwidth(400_000, 100_000)));
 
         MeterFigures figures = undisturbed(372_000, 408_000, () -> {
@@ -237,7 +237,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_stream_gets_no_more_than_the_link_carries() {
+    void a_tcp_stream_does_not_exceed_the_bandwidth_limit() {
         openThere();
         set(THERE, NONE.withBandwidth(new Bandwidth(400_000, 64_000)));
 
@@ -251,7 +251,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_cut_of_one_direction_stops_all_datagrams_there_and_none_back() {
+    void a_one_way_cut_drops_datagrams_in_that_direction_only() {
         cut(THERE);
 
         MeterFigures there = datagramsThere(200, 1);
@@ -263,7 +263,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_stream_against_a_cut_of_the_other_direction_still_carries_a_megabyte() {
+    void a_stream_carries_a_megabyte_in_the_open_direction_of_a_one_way_cut() {
         openBack();
         openThere();
         cut(THERE);
@@ -279,7 +279,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_connection_can_be_opened_and_used_against_a_cut_of_one_direction_and_not_along_it() {
+    void connections_work_only_in_the_open_direction_of_a_one_way_cut() {
         cut(THERE);
 
         assertThat(sender.ask("tcp-open " + two.host() + " 25520 300")).isEqualTo("failed=SocketTimeoutException");
@@ -289,7 +289,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_stream_stands_still_while_both_directions_are_cut_and_goes_on_afterwards() {
+    void a_stream_stalls_during_a_two_way_cut_and_resumes_afterward() {
         openThere();
         cut(THERE);
         cut(BACK);
@@ -304,7 +304,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void both_ends_of_a_quiet_connection_see_a_reset() {
+    void both_ends_of_an_idle_connection_see_a_reset() {
         openThere();
         sender.ask("tcp-send 5 1000 0 1000");
         receiver.figures(5, 2000);
@@ -345,7 +345,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_node_reaches_itself_and_has_the_process_that_was_started() {
+    void a_node_reaches_itself_and_runs_as_the_started_process() {
         sender.ask("udp-send " + one.host() + " 25520 10 100 0");
 
         assertThat(sender.figures(10, 2000).distinct()).isEqualTo(10);
@@ -353,7 +353,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void a_name_keeps_its_place_and_another_network_has_the_same_addresses() throws IOException {
+    void a_name_keeps_its_attachment_and_another_network_uses_the_same_addresses() throws IOException {
         try (NamespaceNetwork other = NamespaceNetwork.open(2)) {
             Attachment elsewhere = other.attach("x");
 
@@ -364,7 +364,7 @@ class NamespaceNetworkTest {
     }
 
     @Test
-    void it_can_do_every_kind_of_fault_and_tells_what_holds() {
+    void supports_every_kind_of_fault_and_describes_its_links() {
         set(THERE, NONE.withLoss(0.25).withDelay(Delay.between(MILLIS, 2 * MILLIS)));
         cut(BACK);
 

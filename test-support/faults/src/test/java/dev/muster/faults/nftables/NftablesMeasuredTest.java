@@ -74,7 +74,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void without_a_fault_all_arrives_once_and_as_it_was() throws Exception {
+    void without_faults_everything_arrives_once_and_unchanged() throws Exception {
         MeterFigures figures = datagrams();
 
         assertThat(figures.distinct()).isEqualTo(DATAGRAMS);
@@ -82,7 +82,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void nothing_passes_two_cut_directions_and_all_does_again_when_they_are_open() throws Exception {
+    void a_two_way_cut_blocks_everything_until_it_heals() throws Exception {
         network.set(THERE, LinkState.CLEAR.cut());
         network.set(BACK, LinkState.CLEAR.cut());
 
@@ -97,7 +97,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void an_open_connection_goes_on_against_the_cut_direction_and_no_content_passes_along_it() throws Exception {
+    void an_existing_connection_carries_data_only_in_the_open_direction_of_a_cut() throws Exception {
         int here = listenForStreams(n1);
         int there = listenForStreams(n2);
         assertThat(n1.ask("tcp-open " + at2.host() + " " + there + " 2000")).isEqualTo("ok");
@@ -118,7 +118,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void a_connection_can_be_opened_and_used_against_a_cut_of_one_direction_and_not_along_it() throws Exception {
+    void connections_work_only_in_the_open_direction_of_a_one_way_cut() throws Exception {
         network.set(THERE, LinkState.CLEAR.cut());
         String along = opening(500);
         network.set(THERE, LinkState.CLEAR);
@@ -131,7 +131,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void a_cut_is_of_one_pair_only() throws Exception {
+    void a_cut_affects_only_its_pair_of_nodes() throws Exception {
         network.attach("n3");
         network.set(new Direction("n1", "n3"), LinkState.CLEAR.cut());
         network.set(new Direction("n3", "n1"), LinkState.CLEAR.cut());
@@ -140,7 +140,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void the_share_of_lost_packets_is_that_asked_for() throws Exception {
+    void the_loss_rate_matches_the_configured_probability() throws Exception {
         network.set(THERE, with(LinkFaults.NONE.withLoss(0.3)));
 
         // Four standard deviations of 2000 draws.
@@ -162,7 +162,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void the_share_of_doubled_packets_is_that_asked_for() throws Exception {
+    void the_duplication_rate_matches_the_configured_probability() throws Exception {
         assumeTrue(network.cannot(FaultKind.DUPLICATION).isEmpty());
         network.set(THERE, with(LinkFaults.NONE.withDuplication(0.2)));
 
@@ -173,7 +173,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void the_share_of_corrupt_packets_is_that_asked_for_and_the_program_gets_them() throws Exception {
+    void corrupt_packets_reach_the_application_at_the_configured_rate() throws Exception {
         network.set(THERE, with(LinkFaults.NONE.withCorruption(0.1)));
 
         MeterFigures figures = datagrams();
@@ -183,7 +183,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void a_stream_is_corrupt_for_the_program_too() throws Exception {
+    void corruption_of_a_tcp_stream_reaches_the_application() throws Exception {
         int port = listenForStreams(n2);
         network.set(THERE, with(LinkFaults.NONE.withCorruption(0.5)));
 
@@ -195,7 +195,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void a_narrow_direction_carries_no_more_than_its_rate_and_the_other_way_is_free() throws Exception {
+    void a_bandwidth_limit_caps_only_its_own_direction() throws Exception {
         network.set(THERE, with(LinkFaults.NONE.withBandwidth(new Bandwidth(100_000, 66_000))));
 
         int port = listenForDatagrams(n2);
@@ -211,7 +211,7 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void a_stream_through_a_narrow_direction_does_not_stall() throws Exception {
+    void a_stream_under_a_bandwidth_limit_does_not_stall() throws Exception {
         int port = listenForStreams(n2);
         network.set(THERE, with(LinkFaults.NONE.withBandwidth(new Bandwidth(200_000, 1))));
 
@@ -223,8 +223,8 @@ class NftablesMeasuredTest {
 
     @Test
     void a_reset_ends_the_connection_at_both_ends_even_through_a_cut() throws Exception {
-        assumeTrue(
-                network.cannot(FaultKind.CUT).isEmpty() && Sockets.cannotClose().isEmpty());
+        assumeTrue(network.cannot(FaultKind.CUT).isEmpty()
+                && ConnectionKiller.unavailableReason().isEmpty());
         for (LinkState state : List.of(LinkState.CLEAR, LinkState.CLEAR.cut())) {
             try (ServerSocket server = new ServerSocket(++lastPort, 1, InetAddress.getByName(at2.host()));
                     Socket client =
@@ -250,16 +250,16 @@ class NftablesMeasuredTest {
     }
 
     @Test
-    void what_the_packet_filter_cannot_do_is_refused_with_the_reason() {
-        assertThat(network.cannot(FaultKind.DELAY)).contains(Rules.NO_DELAY);
-        assertThat(network.cannot(FaultKind.REPLAY)).contains(Rules.NO_REPLAY);
+    void unsupported_faults_are_rejected_with_a_reason() {
+        assertThat(network.cannot(FaultKind.DELAY)).contains(NftRuleBuilder.NO_DELAY);
+        assertThat(network.cannot(FaultKind.REPLAY)).contains(NftRuleBuilder.NO_REPLAY);
         assertThat(network.cannot(FaultKind.CUT)).isEmpty();
         assertThatThrownBy(() -> network.set(THERE, with(LinkFaults.NONE.withDelay(Delay.between(1, 2)))))
                 .isInstanceOf(UnsupportedOperationException.class)
-                .hasMessage("nftables cannot do this on n1>n2, because " + Rules.NO_DELAY);
+                .hasMessage("nftables does not support this fault on n1>n2, because " + NftRuleBuilder.NO_DELAY);
         assertThatThrownBy(() -> network.set(new Direction("n1", "n9"), LinkState.CLEAR))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("a node must be attached, was 'n9'");
+                .hasMessageContaining("Node [n9] is not attached");
     }
 
     private static MeterFigures datagrams() {

@@ -38,7 +38,7 @@ class NftablesNetworkTest {
     }
 
     @Test
-    void each_node_has_a_loopback_address_of_its_own_that_stays() throws Exception {
+    void each_node_keeps_its_own_loopback_address() throws Exception {
         try (NftablesNetwork network = NftablesNetwork.open()) {
             Attachment one = network.attach("n1");
             Attachment two = network.attach("n2");
@@ -95,7 +95,7 @@ class NftablesNetworkTest {
     }
 
     @Test
-    void an_address_at_which_somebody_listens_is_passed_over() throws Exception {
+    void an_address_that_is_in_use_is_skipped() throws Exception {
         try (NftablesNetwork network = NftablesNetwork.open()) {
             Attachment one = network.attach("n1");
             InetAddress next = InetAddress.getByName(one.host().replaceAll("1$", "2"));
@@ -108,26 +108,26 @@ class NftablesNetworkTest {
 
     @Test
     void nothing_is_left_after_close_and_other_tables_stay() throws Exception {
-        Tables tables = Tables.ofThisMachine();
+        NftClient nftClient = NftClient.create();
         String foreign = "other_" + ProcessHandle.current().pid();
-        tables.apply("table ip " + foreign + " { }\n");
+        nftClient.apply("table ip " + foreign + " { }\n");
         try {
             NftablesNetwork network = NftablesNetwork.open();
             network.attach("n1");
             network.attach("n2");
             network.set(new Direction("n1", "n2"), LinkState.CLEAR.cut());
             assertThat(network.describe())
-                    .contains("n1>n2: CUT", "chain arriving_1_2", "counter cut_1_2", "table ip " + network.table());
+                    .contains("n1>n2: CUT", "chain arriving_1_2", "counter cut_1_2", "table ip " + network.tableName());
 
             network.close();
             network.close();
 
-            assertThat(tables.list(network.table())).contains("No such file or directory");
-            assertThat(tables.list(foreign)).contains("table ip " + foreign);
+            assertThat(nftClient.dumpTable(network.tableName())).contains("No such file or directory");
+            assertThat(nftClient.dumpTable(foreign)).contains("table ip " + foreign);
             assertThat(network.describe()).contains("closed");
             assertThatThrownBy(() -> network.attach("n3")).isInstanceOf(IllegalStateException.class);
         } finally {
-            tables.delete(foreign);
+            nftClient.delete(foreign);
         }
     }
 
@@ -136,7 +136,7 @@ class NftablesNetworkTest {
         Process process = forked();
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
             String table = output.readLine();
-            assertThat(Tables.ofThisMachine().list(table)).contains("cut_1_2");
+            assertThat(NftClient.create().dumpTable(table)).contains("cut_1_2");
 
             process.destroyForcibly().waitFor();
 
@@ -150,19 +150,19 @@ class NftablesNetworkTest {
     void tables_of_dead_processes_are_swept_at_the_next_start() throws Exception {
         Process process = new ProcessBuilder("true").start();
         process.waitFor();
-        String dead = Tables.name(process.pid(), 1);
-        Tables tables = Tables.ofThisMachine();
-        tables.apply("table ip " + dead + " { }\n");
+        String dead = NftClient.tableName(process.pid(), 1);
+        NftClient nftClient = NftClient.create();
+        nftClient.apply("table ip " + dead + " { }\n");
 
         NftablesNetwork.open().close();
 
-        assertThat(tables.list(dead)).contains("No such file or directory");
+        assertThat(nftClient.dumpTable(dead)).contains("No such file or directory");
     }
 
     private static void awaitGone(String table) throws IOException {
-        Tables tables = Tables.ofThisMachine();
+        NftClient nftClient = NftClient.create();
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(GONE_SECONDS);
-        while (tables.list(table).contains("chain")) {
+        while (nftClient.dumpTable(table).contains("chain")) {
             assertThat(System.nanoTime() - deadlineNanos).as("after 10 s").isNegative();
         }
     }
@@ -187,7 +187,7 @@ class NftablesNetworkTest {
             network.attach("n1");
             network.attach("n2");
             network.set(new Direction("n1", "n2"), LinkState.CLEAR.cut());
-            System.out.println(network.table());
+            System.out.println(network.tableName());
             System.out.flush();
             // Until it is killed, or its parent has gone.
             while (System.in.read() >= 0) {}

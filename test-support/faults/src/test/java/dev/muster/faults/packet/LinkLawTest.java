@@ -36,7 +36,7 @@ class LinkLawTest {
     }
 
     @Test
-    void each_chance_happens_as_often_as_it_is_set() {
+    void each_fault_occurs_with_its_configured_probability() {
         long lost = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
             LinkFaults faults =
@@ -45,9 +45,9 @@ class LinkLawTest {
 
             Wires.run(packets, 0, COUNT, 1000, 100);
 
-            LinkCount count = packets.count(A_TO_B);
-            lost += count.dropped(Drop.LOST);
-            assertShare("loss", seed, count.dropped(Drop.LOST), 0.2);
+            PacketLinkStats count = packets.stats(A_TO_B);
+            lost += count.dropped(PacketDropReason.LOST);
+            assertShare("loss", seed, count.dropped(PacketDropReason.LOST), 0.2);
             assertShare("duplication", seed, count.duplicated(), 0.1);
             assertShare("replay", seed, count.replayed(), 0.05);
             long copies = count.arrived();
@@ -58,7 +58,7 @@ class LinkLawTest {
     }
 
     @Test
-    void a_copy_has_chances_of_its_own() {
+    void faults_are_sampled_independently_for_a_duplicate() {
         for (long seed = 0; seed < SEEDS; seed++) {
             PacketSwitch packets = Wires.open(seed, NONE.withLoss(0.5).withDuplication(0.5));
 
@@ -115,7 +115,7 @@ class LinkLawTest {
     }
 
     @Test
-    void a_narrow_link_carries_exactly_its_rate_while_there_is_more_than_that_to_send() {
+    void a_saturated_link_carries_exactly_its_rate() {
         for (long rate : List.of(1_000L, 123_456L, 10_000_000L)) {
             PacketSwitch packets = Wires.open(1, NONE.withBandwidth(new Bandwidth(rate, 10_000)));
             long gapNanos = new Bandwidth(rate, 1).nanosFor(50);
@@ -126,7 +126,8 @@ class LinkLawTest {
             assertThat(arrivals.size() * 100 * 1e9 / lastNanos)
                     .as("rate %d", rate)
                     .isBetween(rate * 0.9999, rate * 1.0001);
-            assertThat(packets.count(A_TO_B).dropped(Drop.QUEUE_FULL)).isGreaterThan(COUNT / 3);
+            assertThat(packets.stats(A_TO_B).dropped(PacketDropReason.QUEUE_FULL))
+                    .isGreaterThan(COUNT / 3);
         }
     }
 
@@ -138,14 +139,14 @@ class LinkLawTest {
 
             byte[] after = corrupted(before, before.length == 40 ? 24 : 40, random);
 
-            assertThat(InternetChecksum.ofTcp(after, 20, after.length))
+            assertThat(InternetChecksum.computeTcp(after, 20, after.length))
                     .as("seed %d", seed)
                     .isNotZero();
         }
     }
 
     @Test
-    void the_header_of_a_datagram_stays_and_a_later_fragment_has_none() {
+    void corruption_spares_the_udp_header_which_later_fragments_lack() {
         byte[] datagram = Wires.udp('a', 'b', 7, 32);
         byte[] fragment = datagram.clone();
         fragment[7] = 5;
@@ -162,7 +163,7 @@ class LinkLawTest {
 
     /** After it was found to differ in exactly one bit, from the byte {@code least} on. */
     private static byte[] corrupted(byte[] before, int least, SplittableRandom random) {
-        byte[] after = Wires.bytes(Packet.of(before).orElseThrow().corrupted(random.nextLong()));
+        byte[] after = Wires.bytes(Ipv4Packet.parse(before).orElseThrow().withFlippedBit(random.nextLong()));
         int differing = 0;
         for (int at = 0; at < before.length; at++) {
             int bits = Integer.bitCount((before[at] ^ after[at]) & 0xFF);
@@ -184,25 +185,26 @@ class LinkLawTest {
         for (Arrival arrival : arrivals) {
             if (!seen.add(arrival.number())) {
                 replays++;
-                assertThat(arrival.atNanos() / 1000 - arrival.number()).isBetween(1L, (long) Link.RECORD);
+                assertThat(arrival.atNanos() / 1000 - arrival.number())
+                        .isBetween(1L, (long) PacketLink.REPLAY_BUFFER_SIZE);
             }
         }
         assertThat(replays).isGreaterThan(COUNT / 3);
     }
 
     @Test
-    void every_packet_has_arrived_or_was_dropped_or_is_under_way() {
+    void every_packet_is_delivered_dropped_or_in_flight() {
         for (long seed = 0; seed < 100; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             PacketSwitch packets = Wires.open(seed);
             for (int step = 0; step < 500; step++) {
                 if (random.nextInt(20) == 0) {
-                    packets.set(A_TO_B, drawn(random));
+                    packets.setState(A_TO_B, drawn(random));
                 }
                 packets.receive(step * 1000L, "a", Wires.udp('a', 'b', step, 40 + random.nextInt(1000)));
             }
 
-            LinkCount count = packets.count(A_TO_B);
+            PacketLinkStats count = packets.stats(A_TO_B);
             long gone = count.arrived()
                     + count.dropped().values().stream()
                             .mapToLong(Long::longValue)
@@ -210,7 +212,7 @@ class LinkLawTest {
             assertThat(count.sent()).as("seed %d", seed).isEqualTo(500);
             assertThat(count.sent() + count.duplicated() + count.replayed())
                     .as("seed %d", seed)
-                    .isEqualTo(gone + packets.underWay());
+                    .isEqualTo(gone + packets.inFlightCount());
         }
     }
 

@@ -26,30 +26,30 @@ class PacketSwitchTest {
     private static final LinkState CUT = LinkState.CLEAR.cut();
 
     @Test
-    void without_faults_a_packet_arrives_at_once_and_as_it_was() {
+    void without_faults_a_packet_arrives_immediately_and_unchanged() {
         PacketSwitch packets = Wires.open(1);
 
-        List<Delivery> arriving = packets.receive(5, "a", udp('a', 'b', 7, 100));
+        List<PacketDelivery> arriving = packets.receive(5, "a", udp('a', 'b', 7, 100));
 
         assertThat(arriving).hasSize(1);
         assertThat(arriving.get(0).to()).isEqualTo("b");
         assertThat(Wires.bytes(arriving.get(0).packet())).isEqualTo(udp('a', 'b', 7, 100));
-        assertThat(packets.underWay()).isZero();
-        assertThat(packets.waitNanos(5)).isEqualTo(Long.MAX_VALUE);
+        assertThat(packets.inFlightCount()).isZero();
+        assertThat(packets.nanosUntilNextArrival(5)).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void a_packet_for_nobody_and_one_with_a_false_sender_are_dropped_and_counted() {
+    void packets_with_an_unknown_destination_or_forged_source_are_dropped_and_counted() {
         PacketSwitch packets = Wires.open(1);
 
         assertThat(packets.receive(0, "a", udp('a', 'x', 1, 100))).isEmpty();
         assertThat(packets.receive(0, "a", udp('a', 'a', 1, 100))).isEmpty();
         assertThat(packets.receive(0, "a", udp('c', 'b', 1, 100))).isEmpty();
-        assertThat(packets.strays()).containsOnly(Map.entry(Drop.NO_NODE, 3L));
+        assertThat(packets.unroutableDrops()).containsOnly(Map.entry(PacketDropReason.NO_NODE, 3L));
     }
 
     @Test
-    void what_is_not_one_whole_packet_of_ipv4_is_dropped_and_counted() {
+    void malformed_ipv4_packets_are_dropped_and_counted() {
         PacketSwitch packets = Wires.open(1);
         byte[] ipv6 = udp('a', 'b', 1, 100);
         ipv6[0] = 0x60;
@@ -61,24 +61,24 @@ class PacketSwitchTest {
         for (byte[] wrong : List.of(ipv6, tooLong, headerBeyondEnd, new byte[0], new byte[19])) {
             assertThat(packets.receive(0, "a", wrong)).isEmpty();
         }
-        assertThat(packets.strays()).containsEntry(Drop.NOT_IPV4, 5L);
+        assertThat(packets.unroutableDrops()).containsEntry(PacketDropReason.NOT_IPV4, 5L);
     }
 
     @Test
-    void a_cut_of_one_direction_leaves_the_other_and_all_others() {
+    void a_one_way_cut_leaves_all_other_directions_open() {
         PacketSwitch packets = Wires.open(1);
-        packets.set(A_TO_B, CUT);
+        packets.setState(A_TO_B, CUT);
 
         assertThat(packets.receive(0, "a", udp('a', 'b', 1, 100))).isEmpty();
         assertThat(packets.receive(0, "b", udp('b', 'a', 1, 100))).hasSize(1);
         assertThat(packets.receive(0, "a", udp('a', 'c', 1, 100))).hasSize(1);
-        assertThat(packets.count(A_TO_B).dropped(Drop.CUT)).isEqualTo(1);
+        assertThat(packets.stats(A_TO_B).dropped(PacketDropReason.CUT)).isEqualTo(1);
     }
 
     @Test
-    void a_cut_of_one_direction_lets_acknowledgements_without_content_pass_with_SYN_or_without_and_no_other_segment() {
+    void a_one_way_cut_passes_only_bare_acks_and_syn_acks() {
         PacketSwitch packets = Wires.open(1);
-        packets.set(A_TO_B, CUT);
+        packets.setState(A_TO_B, CUT);
 
         assertThat(packets.receive(0, "a", tcp('a', 'b', 1, 1, ACK, 0))).hasSize(1);
         assertThat(packets.receive(0, "a", tcp('a', 'b', 1, 1, ACK, 1))).isEmpty();
@@ -92,22 +92,22 @@ class PacketSwitchTest {
     @Test
     void a_cut_of_both_directions_lets_nothing_pass() {
         PacketSwitch packets = Wires.open(1);
-        packets.set(A_TO_B, CUT);
-        packets.set(B_TO_A, CUT);
+        packets.setState(A_TO_B, CUT);
+        packets.setState(B_TO_A, CUT);
 
         assertThat(packets.receive(0, "a", tcp('a', 'b', 1, 1, ACK, 0))).isEmpty();
         assertThat(packets.receive(0, "b", tcp('b', 'a', 1, 1, ACK, 0))).isEmpty();
     }
 
     @Test
-    void what_is_under_way_when_a_cut_begins_is_lost_and_what_arrives_after_it_is_not() {
+    void a_cut_drops_the_packets_that_would_arrive_while_it_is_active() {
         PacketSwitch packets = Wires.open(1, NONE.withDelay(Delay.between(100, 100)));
         packets.receive(0, "a", udp('a', 'b', 1, 100));
         packets.receive(50, "a", udp('a', 'b', 2, 100));
-        packets.set(A_TO_B, packets.state(A_TO_B).cut());
+        packets.setState(A_TO_B, packets.state(A_TO_B).cut());
 
         assertThat(packets.tick(100)).isEmpty();
-        packets.set(A_TO_B, LinkState.CLEAR);
+        packets.setState(A_TO_B, LinkState.CLEAR);
         assertThat(packets.tick(150)).extracting(Wires::number).containsExactly(2);
     }
 
@@ -116,7 +116,7 @@ class PacketSwitchTest {
         PacketSwitch packets = Wires.open(1, NONE.withDelay(Delay.between(100, 100)));
 
         assertThat(packets.receive(7, "a", udp('a', 'b', 1, 100))).isEmpty();
-        assertThat(packets.waitNanos(8)).isEqualTo(99);
+        assertThat(packets.nanosUntilNextArrival(8)).isEqualTo(99);
         assertThat(packets.tick(106)).isEmpty();
         assertThat(packets.tick(107)).hasSize(1);
     }
@@ -138,27 +138,27 @@ class PacketSwitchTest {
         packets.receive(nowNanos, "a", udp('a', 'b', 1, 100));
         packets.receive(nowNanos + 60, "a", udp('a', 'b', 2, 100));
 
-        assertThat(packets.waitNanos(nowNanos + 60)).isEqualTo(40);
+        assertThat(packets.nanosUntilNextArrival(nowNanos + 60)).isEqualTo(40);
         assertThat(packets.tick(nowNanos + 160)).extracting(Wires::number).containsExactly(1, 2);
     }
 
     @Test
     void a_packet_that_is_held_back_is_overtaken() {
         PacketSwitch packets = Wires.open(1);
-        packets.set(
+        packets.setState(
                 A_TO_B, new LinkState(LinkState.Passage.OPEN, NONE.withReordering(new Reordering(0.999_999, 1000))));
         packets.receive(0, "a", udp('a', 'b', 1, 100));
-        packets.set(A_TO_B, LinkState.CLEAR);
+        packets.setState(A_TO_B, LinkState.CLEAR);
 
         assertThat(packets.receive(1, "a", udp('a', 'b', 2, 100)))
                 .extracting(Wires::number)
                 .containsExactly(2);
         assertThat(packets.tick(1000)).extracting(Wires::number).containsExactly(1);
-        assertThat(packets.count(A_TO_B).heldBack()).isEqualTo(1);
+        assertThat(packets.stats(A_TO_B).heldBack()).isEqualTo(1);
     }
 
     @Test
-    void packets_wait_for_each_other_on_a_narrow_link_and_the_one_that_finds_the_queue_full_is_dropped() {
+    void packets_queue_under_a_bandwidth_limit_and_are_dropped_when_the_queue_is_full() {
         PacketSwitch packets = Wires.open(1, NONE.withBandwidth(new Bandwidth(1000, 250)));
         for (int number = 1; number <= 3; number++) {
             packets.receive(0, "a", udp('a', 'b', number, 100));
@@ -167,29 +167,29 @@ class PacketSwitchTest {
         assertThat(packets.tick(99_999_999)).isEmpty();
         assertThat(packets.tick(100_000_000)).extracting(Wires::number).containsExactly(1);
         assertThat(packets.tick(200_000_000)).extracting(Wires::number).containsExactly(2);
-        assertThat(packets.underWay()).isZero();
-        assertThat(packets.count(A_TO_B).dropped(Drop.QUEUE_FULL)).isEqualTo(1);
+        assertThat(packets.inFlightCount()).isZero();
+        assertThat(packets.stats(A_TO_B).dropped(PacketDropReason.QUEUE_FULL)).isEqualTo(1);
     }
 
     @Test
-    void nobody_waits_for_the_queue_of_a_bandwidth_that_holds_no_more() {
+    void new_packets_do_not_wait_behind_the_queue_of_a_removed_bandwidth_limit() {
         PacketSwitch packets = Wires.open(1, NONE.withBandwidth(new Bandwidth(1, 1_000_000)));
         packets.receive(0, "a", udp('a', 'b', 1, 1000));
 
-        packets.set(A_TO_B, LinkState.CLEAR);
-        packets.set(A_TO_B, new LinkState(LinkState.Passage.OPEN, NONE.withBandwidth(new Bandwidth(1000, 250))));
+        packets.setState(A_TO_B, LinkState.CLEAR);
+        packets.setState(A_TO_B, new LinkState(LinkState.Passage.OPEN, NONE.withBandwidth(new Bandwidth(1000, 250))));
         packets.receive(1, "a", udp('a', 'b', 2, 100));
 
         assertThat(packets.tick(100_000_001)).extracting(Wires::number).containsExactly(2);
     }
 
     @Test
-    void who_waits_on_a_narrow_link_goes_on_waiting_when_other_faults_begin() {
+    void the_bandwidth_queue_is_kept_when_other_faults_begin() {
         LinkFaults narrow = NONE.withBandwidth(new Bandwidth(1000, 250));
         PacketSwitch packets = Wires.open(1, narrow);
         packets.receive(0, "a", udp('a', 'b', 1, 100));
 
-        packets.set(A_TO_B, new LinkState(LinkState.Passage.OPEN, narrow.withReordering(new Reordering(0, 1))));
+        packets.setState(A_TO_B, new LinkState(LinkState.Passage.OPEN, narrow.withReordering(new Reordering(0, 1))));
         packets.receive(0, "a", udp('a', 'b', 2, 100));
 
         assertThat(packets.tick(100_000_000)).extracting(Wires::number).containsExactly(1);
@@ -197,7 +197,7 @@ class PacketSwitchTest {
     }
 
     @Test
-    void the_longest_delays_there_are_do_not_overflow() {
+    void the_maximum_delays_do_not_overflow() {
         Delay longest = Delay.between((1L << 61) - 1, (1L << 61) - 1).withTail((1L << 55) - 1);
         PacketSwitch packets =
                 Wires.open(1, NONE.withDelay(longest).withReordering(new Reordering(0.999_999, (1L << 60) - 1)));
@@ -205,30 +205,31 @@ class PacketSwitchTest {
         for (int number = 0; number < 1000; number++) {
             assertThat(packets.receive(0, "a", udp('a', 'b', number, 100))).isEmpty();
         }
-        assertThat(packets.waitNanos(0)).isGreaterThanOrEqualTo((1L << 61) - 1);
+        assertThat(packets.nanosUntilNextArrival(0)).isGreaterThanOrEqualTo((1L << 61) - 1);
         assertThatThrownBy(() -> longest.withTail(1L << 55)).hasMessageEndingWith("was " + (1L << 55));
         assertThatThrownBy(() -> new Reordering(0.1, 1L << 60)).hasMessageEndingWith("was " + (1L << 60));
     }
 
     @Test
-    void what_is_beyond_the_capacity_is_dropped_but_not_what_arrives_at_once() {
+    void packets_beyond_the_capacity_are_dropped_unless_due_immediately() {
         PacketSwitch packets = new PacketSwitch(new SplittableRandom(1), 1);
         packets.attach("a", Wires.address('a'));
         packets.attach("b", Wires.address('b'));
-        packets.set(A_TO_B, new LinkState(LinkState.Passage.OPEN, NONE.withDelay(Delay.between(9, 9))));
+        packets.setState(A_TO_B, new LinkState(LinkState.Passage.OPEN, NONE.withDelay(Delay.between(9, 9))));
         packets.receive(0, "a", udp('a', 'b', 1, 100));
         packets.receive(0, "a", udp('a', 'b', 2, 100));
 
         assertThat(packets.receive(0, "b", udp('b', 'a', 3, 100))).hasSize(1);
         assertThat(packets.tick(9)).extracting(Wires::number).containsExactly(1);
-        assertThat(packets.count(A_TO_B).dropped(Drop.TOO_MANY_UNDER_WAY)).isEqualTo(1);
+        assertThat(packets.stats(A_TO_B).dropped(PacketDropReason.TOO_MANY_UNDER_WAY))
+                .isEqualTo(1);
     }
 
     @Test
-    void ends_that_are_not_attached_and_names_that_are_taken_are_refused() {
+    void unattached_nodes_and_duplicate_names_are_rejected() {
         PacketSwitch packets = Wires.open(1);
 
-        assertThatThrownBy(() -> packets.set(new Direction("a", "x"), CUT))
+        assertThatThrownBy(() -> packets.setState(new Direction("a", "x"), CUT))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("a>x")
                 .hasMessageContaining("[a, b, c]");

@@ -29,7 +29,7 @@ final class Wires {
 
     static PacketSwitch open(long seed, LinkFaults aToB) {
         PacketSwitch packets = open(seed);
-        packets.set(A_TO_B, new LinkState(LinkState.Passage.OPEN, aToB));
+        packets.setState(A_TO_B, new LinkState(LinkState.Passage.OPEN, aToB));
         return packets;
     }
 
@@ -51,7 +51,7 @@ final class Wires {
         ByteBuffer packet = header(segment, from, to, 6);
         packet.putShort((short) from).putShort((short) to).putInt(sequence).putInt(acknowledgement);
         packet.put((byte) 0x50).put((byte) flags);
-        packet.putShort(36, (short) InternetChecksum.ofTcp(segment, 20, segment.length));
+        packet.putShort(36, (short) InternetChecksum.computeTcp(segment, 20, segment.length));
         return segment;
     }
 
@@ -60,22 +60,22 @@ final class Wires {
         packet.put((byte) 0x45).put((byte) 0).putShort((short) bytes.length).putInt(0x4000);
         packet.put((byte) 64).put((byte) protocol).putShort((short) 0);
         packet.putInt(address(from)).putInt(address(to));
-        packet.putShort(10, (short) InternetChecksum.of(bytes, 0, 20));
+        packet.putShort(10, (short) InternetChecksum.compute(bytes, 0, 20));
         return packet;
     }
 
-    static int number(Delivery delivery) {
+    static int number(PacketDelivery delivery) {
         return delivery.packet().intAt(28);
     }
 
-    static byte[] bytes(Packet packet) {
+    static byte[] bytes(Ipv4Packet packet) {
         ByteBuffer bytes = ByteBuffer.allocate(packet.length());
         packet.writeTo(bytes);
         return bytes.array();
     }
 
     /** An arrival and its instant. */
-    record Arrival(long atNanos, Delivery delivery) {
+    record Arrival(long atNanos, PacketDelivery delivery) {
         int number() {
             return Wires.number(delivery);
         }
@@ -87,7 +87,7 @@ final class Wires {
         for (int number = 0; number < count; number++) {
             long nowNanos = startNanos + number * gapNanos;
             drain(packets, nowNanos - gapNanos, nowNanos, arrivals);
-            for (Delivery delivery : packets.receive(nowNanos, "a", udp('a', 'b', number, bytes))) {
+            for (PacketDelivery delivery : packets.receive(nowNanos, "a", udp('a', 'b', number, bytes))) {
                 arrivals.add(new Arrival(nowNanos, delivery));
             }
         }
@@ -97,9 +97,9 @@ final class Wires {
 
     private static void drain(PacketSwitch packets, long fromNanos, long untilNanos, List<Arrival> arrivals) {
         long nowNanos = fromNanos;
-        while (packets.underWay() > 0 && nowNanos + packets.waitNanos(nowNanos) - untilNanos <= 0) {
-            nowNanos += packets.waitNanos(nowNanos);
-            for (Delivery delivery : packets.tick(nowNanos)) {
+        while (packets.inFlightCount() > 0 && nowNanos + packets.nanosUntilNextArrival(nowNanos) - untilNanos <= 0) {
+            nowNanos += packets.nanosUntilNextArrival(nowNanos);
+            for (PacketDelivery delivery : packets.tick(nowNanos)) {
                 arrivals.add(new Arrival(nowNanos, delivery));
             }
         }

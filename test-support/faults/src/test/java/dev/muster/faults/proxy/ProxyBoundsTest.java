@@ -56,7 +56,7 @@ class ProxyBoundsTest {
             long sent = sendUntilBlocked(sender);
 
             assertThat(sent).isBetween(1L, (long) TOO_MUCH - 1);
-            assertThat(held()).isBetween(1, Pipe.CAPACITY + StreamFaults.MOST_BYTES);
+            assertThat(held()).isBetween(1, StreamBuffer.CAPACITY_BYTES + StreamFaults.MAX_CHUNK_BYTES);
             assertThat(receive(receiver, (int) sent)).hasSize((int) sent);
         }
     }
@@ -69,14 +69,14 @@ class ProxyBoundsTest {
             long sent = sendUntilBlocked(sender);
 
             assertThat(sent).isBetween(1L, (long) TOO_MUCH - 1);
-            assertThat(held()).isBetween(1, Pipe.CAPACITY + StreamFaults.MOST_BYTES);
+            assertThat(held()).isBetween(1, StreamBuffer.CAPACITY_BYTES + StreamFaults.MAX_CHUNK_BYTES);
             nodes.network.set(THERE, LinkState.CLEAR);
             assertThat(receive(receiver, (int) sent)).hasSize((int) sent);
         }
     }
 
     @Test
-    void thousands_of_short_connections_leave_nothing() throws IOException {
+    void thousands_of_short_connections_leak_nothing() throws IOException {
         for (int i = 0; i < 100; i++) {
             oneByteThereAndBack();
         }
@@ -92,7 +92,7 @@ class ProxyBoundsTest {
     @Test
     void connections_beyond_the_bound_wait_and_are_served_when_others_have_ended() throws IOException {
         List<Connection> open = new ArrayList<>();
-        for (int i = 0; i < ProxyLoop.MOST_CONNECTIONS; i++) {
+        for (int i = 0; i < ProxyLoop.MAX_CONNECTIONS; i++) {
             open.add(nodes.connect());
         }
         Socket oneMore = nodes.open();

@@ -74,7 +74,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void the_end_of_one_direction_leaves_the_other_open() throws IOException {
+    void closing_one_direction_leaves_the_other_open() throws IOException {
         Connection connection = nodes.connect();
         connection.n1().getOutputStream().write(1);
         connection.n1().shutdownOutput();
@@ -100,7 +100,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_cut_holds_the_end_of_a_stream_and_the_death_of_its_sender() throws IOException {
+    void a_cut_holds_back_the_close_and_the_reset_of_a_stream() throws IOException {
         Connection closed = nodes.connect();
         Connection broken = nodes.connect();
         nodes.network.set(THERE, LinkState.CLEAR.cut());
@@ -133,7 +133,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_connection_opened_along_a_cut_arrives_after_the_heal() throws IOException {
+    void a_connection_opened_in_a_cut_direction_arrives_after_the_heal() throws IOException {
         nodes.network.set(THERE, LinkState.CLEAR.cut());
         Socket opened = nodes.open();
         opened.getOutputStream().write(9);
@@ -145,7 +145,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_connection_can_be_opened_and_used_against_a_cut_of_one_direction() throws IOException {
+    void connections_work_in_the_open_direction_of_a_one_way_cut() throws IOException {
         nodes.network.set(BACK, LinkState.CLEAR.cut());
 
         Connection connection = nodes.connect();
@@ -159,7 +159,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void that_a_node_does_not_listen_is_not_told_through_a_cut() throws IOException {
+    void a_connection_refusal_does_not_pass_a_cut() throws IOException {
         nodes.stopListening();
         nodes.network.set(BACK, LinkState.CLEAR.cut());
         Socket opened = nodes.open();
@@ -172,7 +172,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void who_gives_up_to_connect_during_a_cut_leaves_nothing() throws IOException {
+    void a_connection_abandoned_during_a_cut_leaves_nothing_behind() throws IOException {
         nodes.network.set(THERE, LinkState.CLEAR.cut());
         Socket opened = nodes.open();
         opened.getOutputStream().write(9);
@@ -185,14 +185,14 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void to_connect_to_a_node_that_does_not_listen_is_reset() throws IOException {
+    void a_connection_to_a_node_that_is_not_listening_is_reset() throws IOException {
         nodes.stopListening();
 
         assertThatThrownBy(() -> nodes.open().getInputStream().read()).isInstanceOf(SocketException.class);
     }
 
     @Test
-    void a_delay_holds_for_its_direction_only() throws IOException {
+    void a_delay_affects_only_its_direction() throws IOException {
         Connection connection = nodes.connect();
         nodes.set(THERE, LinkFaults.NONE.withDelay(Delay.between(1_000 * MILLI, 1_000 * MILLI)));
 
@@ -223,7 +223,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_narrow_direction_carries_its_bytes_per_second_over_all_connections() throws Exception {
+    void all_connections_of_a_direction_share_its_bandwidth() throws Exception {
         Connection one = nodes.connect();
         Connection other = nodes.connect();
         nodes.set(THERE, LinkFaults.NONE.withBandwidth(new Bandwidth(400_000, 32_000)));
@@ -280,7 +280,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_connection_from_elsewhere_passes_without_faults() throws IOException {
+    void a_connection_from_an_external_client_passes_without_faults() throws IOException {
         nodes.network.set(THERE, LinkState.CLEAR.cut());
 
         Socket opened = nodes.open("127.0.0.1");
@@ -289,29 +289,29 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void what_a_stream_cannot_do_is_refused_with_the_reason() {
+    void unsupported_faults_are_rejected_with_a_reason() {
         for (FaultKind kind : new FaultKind[] {FaultKind.LOSS, FaultKind.DUPLICATION, FaultKind.REPLAY}) {
-            assertThat(nodes.network.cannot(kind).orElseThrow()).startsWith("a stream through a proxy");
+            assertThat(nodes.network.cannot(kind).orElseThrow()).startsWith("the proxy forwards TCP streams");
         }
         assertThat(nodes.network.cannot(FaultKind.CUT)).isEmpty();
         assertThat(nodes.network.cannot(FaultKind.CRASH)).isEmpty();
         assertThatThrownBy(() -> nodes.set(THERE, LinkFaults.NONE.withLoss(0.1)))
                 .isInstanceOf(UnsupportedOperationException.class)
-                .hasMessageContaining("loses nothing");
+                .hasMessageContaining("would never be retransmitted");
         assertThatThrownBy(() -> nodes.set(THERE, LinkFaults.NONE.withReordering(new Reordering(0.1, 1))))
                 .isInstanceOf(UnsupportedOperationException.class)
                 .hasMessageContaining("order");
     }
 
     @Test
-    void a_node_that_is_not_attached_is_refused() {
+    void an_unattached_node_is_rejected() {
         assertThatThrownBy(() -> nodes.network.set(new Direction("n1", "n9"), LinkState.CLEAR))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("[n1, n2], was n9");
     }
 
     @Test
-    void a_node_keeps_its_place() throws IOException {
+    void a_node_keeps_its_attachment() throws IOException {
         assertThat(nodes.network.attach("n1")).isEqualTo(nodes.n1).isNotEqualTo(nodes.n2);
     }
 
@@ -323,7 +323,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void what_holds_and_what_has_passed_is_described() throws IOException {
+    void describe_lists_link_states_and_traffic() throws IOException {
         Connection connection = nodes.connect();
         TwoNodes.nanosOfOneByte(connection.n1(), connection.n2());
         nodes.network.set(BACK, LinkState.CLEAR.cut());
@@ -337,7 +337,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_closed_network_has_ended_all() throws IOException {
+    void closing_the_network_resets_connections_and_frees_ports() throws IOException {
         Connection connection = nodes.connect();
         Attachment at = nodes.n2;
 

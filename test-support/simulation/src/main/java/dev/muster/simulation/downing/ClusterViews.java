@@ -18,19 +18,23 @@ import java.util.TreeSet;
 public final class ClusterViews {
     private ClusterViews() {}
 
-    public static Picture of(Cast cast, Gossip gossip, SortedMap<NodeId, Status> statuses, Isolation isolation) {
+    public static Picture fromGossip(
+            NodeTable nodeTable, GossipModel gossip, SortedMap<NodeId, Status> statuses, Isolation isolation) {
         List<Voter> voters = new ArrayList<>();
         SortedSet<Accusation> accusations = new TreeSet<>();
         SortedSet<NodeId> seen = new TreeSet<>();
         for (Phase phase : Phase.values()) {
-            Bits.forEach(gossip.in(phase), run -> voters.add(Voter.of(cast.node(run), phase, gossip.age(run))));
+            BitMasks.forEach(
+                    gossip.membersIn(phase),
+                    nodeIndex -> voters.add(Voter.of(nodeTable.nodeId(nodeIndex), phase, gossip.upNumber(nodeIndex))));
         }
-        Bits.forEach(gossip.seen(), run -> seen.add(cast.node(run)));
-        Bits.forEach(
+        BitMasks.forEach(gossip.seen(), nodeIndex -> seen.add(nodeTable.nodeId(nodeIndex)));
+        BitMasks.forEach(
                 gossip.members(),
-                accuser -> Bits.forEach(
+                accuser -> BitMasks.forEach(
                         gossip.unreachableFrom(accuser),
-                        accused -> accusations.add(new Accusation(cast.node(accuser), cast.node(accused)))));
+                        accused ->
+                                accusations.add(new Accusation(nodeTable.nodeId(accuser), nodeTable.nodeId(accused)))));
         return new Picture(new Census(voters), accusations, seen, statuses, isolation);
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.lease.Rule;
-import dev.muster.simulation.Marks;
+import dev.muster.membership.lease.DowningRule;
+import dev.muster.simulation.CoverageCounters;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -11,9 +11,9 @@ import java.util.Set;
 /** Random runs of downing, leases and ownership, for the command line and for tests. */
 public final class DowningSimulation {
     /** The rare things that are counted. */
-    public static final List<String> NAMES = List.of(World.MARKS);
+    public static final List<String> COVERAGE_EVENTS = List.of(DowningWorld.COVERAGE_EVENTS);
 
-    private static final int SECONDS = 20;
+    private static final int FAULT_SECONDS = 20;
 
     private DowningSimulation() {}
 
@@ -21,23 +21,24 @@ public final class DowningSimulation {
      * What came of a seed.
      *
      * @param seed replays it
-     * @param marks which rare things happened
-     * @param broken what was broken and under which faults; empty when nothing was
+     * @param coverage which rare things happened
+     * @param violation what was broken and under which faults; empty when nothing was
      */
-    public record Run(long seed, Marks marks, Optional<String> broken) {}
+    public record RunResult(long seed, CoverageCounters coverage, Optional<String> violation) {}
 
     /** A cluster of two to nine nodes under the faults that {@code seed} draws, and its recovery. */
-    public static Run run(long seed) {
-        return run(seed, EnumSet.noneOf(Rule.class));
+    public static RunResult run(long seed) {
+        return run(seed, EnumSet.noneOf(DowningRule.class));
     }
 
     /** The same with some rules switched off. */
-    static Run run(long seed, Set<Rule> off) {
-        RandomRun.Result result = RandomRun.run(seed, 0, SECONDS, Optional.empty(), off);
-        return new Run(
+    static RunResult run(long seed, Set<DowningRule> disabledRules) {
+        RandomDowningRun.Result result = RandomDowningRun.run(seed, 0, FAULT_SECONDS, Optional.empty(), disabledRules);
+        return new RunResult(
                 seed,
-                result.marks(),
-                result.violation().map(what -> what + "\n" + result.faults().print()));
+                result.coverage(),
+                result.violation()
+                        .map(violation -> violation + "\n" + result.faults().print()));
     }
 
     /**
@@ -45,18 +46,19 @@ public final class DowningSimulation {
      *
      * @param seed replays it
      * @param healthyRemoved how many of the others were removed, which nobody should be
-     * @param isRemoved whether the sick one was removed, and not as well as before
-     * @param broken what was broken; empty when nothing was
+     * @param isSickNodeRemoved whether the sick one was removed, and not as well as before
+     * @param violation what was broken; empty when nothing was
      */
-    public record Sickness(long seed, int healthyRemoved, boolean isRemoved, Optional<String> broken) {}
+    public record SickNodeResult(
+            long seed, int healthyRemoved, boolean isSickNodeRemoved, Optional<String> violation) {}
 
     /** A cluster of {@code nodes}, one of which is sick for so long. Its failure detection is the real one. */
-    public static Sickness sick(long seed, int nodes, Duration sickness) {
-        return SickRun.run(seed, nodes, sickness);
+    public static SickNodeResult runWithSickNode(long seed, int nodes, Duration sickDuration) {
+        return SickNodeRun.run(seed, nodes, sickDuration);
     }
 
     /** Nothing has happened yet. */
-    public static Marks marks() {
-        return Marks.of(World.MARKS);
+    public static CoverageCounters newCoverageCounters() {
+        return CoverageCounters.of(DowningWorld.COVERAGE_EVENTS);
     }
 }

@@ -7,57 +7,57 @@ import java.util.TreeSet;
 
 /** Sets of open links between a few nodes, as bits: the link from a to b of n nodes is bit {@code a * n + b}. */
 public final class LinkSets {
-    private static final Map<String, Collection<Integer>> KNOWN = new HashMap<>();
+    private static final Map<String, Collection<Integer>> CACHE = new HashMap<>();
 
     private LinkSets() {}
 
     /** Those that the adversary chooses from; all links open is always among them. */
-    public static Collection<Integer> of(int nodes, Scenario.Links which) {
-        return KNOWN.computeIfAbsent(which + " " + nodes, key -> switch (which) {
-            case BOTH_WAYS -> bothWays(nodes);
-            case ONE_WAY -> oneWay(nodes);
-            case HALVES -> halves(nodes);
+    public static Collection<Integer> of(int nodeCount, ExplorationScenario.LinkMode linkMode) {
+        return CACHE.computeIfAbsent(linkMode + " " + nodeCount, key -> switch (linkMode) {
+            case BOTH_WAYS -> symmetricSets(nodeCount);
+            case ONE_WAY -> symmetricAndOneWaySets(nodeCount);
+            case HALVES -> twoSidedPartitions(nodeCount);
         });
     }
 
-    private static Collection<Integer> bothWays(int nodes) {
+    private static Collection<Integer> symmetricSets(int nodeCount) {
         Collection<Integer> sets = new TreeSet<>();
-        int pairs = nodes * (nodes - 1) / 2;
+        int pairs = nodeCount * (nodeCount - 1) / 2;
         for (int choice = 0; choice < 1 << pairs; choice++) {
             int open = 0;
             int pair = 0;
-            for (int one = 0; one < nodes; one++) {
-                for (int other = one + 1; other < nodes; other++) {
+            for (int first = 0; first < nodeCount; first++) {
+                for (int other = first + 1; other < nodeCount; other++) {
                     if (((choice >>> pair++) & 1) != 0) {
-                        open |= (1 << (one * nodes + other)) | (1 << (other * nodes + one));
+                        open |= (1 << (first * nodeCount + other)) | (1 << (other * nodeCount + first));
                     }
                 }
             }
-            sets.add(open | self(nodes));
+            sets.add(open | loopbackLinks(nodeCount));
         }
         return sets;
     }
 
-    private static Collection<Integer> oneWay(int nodes) {
-        Collection<Integer> sets = bothWays(nodes);
-        for (int from = 0; from < nodes; from++) {
-            for (int to = 0; to < nodes; to++) {
+    private static Collection<Integer> symmetricAndOneWaySets(int nodeCount) {
+        Collection<Integer> sets = symmetricSets(nodeCount);
+        for (int from = 0; from < nodeCount; from++) {
+            for (int to = 0; to < nodeCount; to++) {
                 if (from != to) {
-                    sets.add(all(nodes) & ~(1 << (from * nodes + to)));
+                    sets.add(allLinks(nodeCount) & ~(1 << (from * nodeCount + to)));
                 }
             }
         }
         return sets;
     }
 
-    private static Collection<Integer> halves(int nodes) {
+    private static Collection<Integer> twoSidedPartitions(int nodeCount) {
         Collection<Integer> sets = new TreeSet<>();
-        for (int side = 0; side < 1 << (nodes - 1); side++) {
+        for (int side = 0; side < 1 << (nodeCount - 1); side++) {
             int open = 0;
-            for (int from = 0; from < nodes; from++) {
-                for (int to = 0; to < nodes; to++) {
+            for (int from = 0; from < nodeCount; from++) {
+                for (int to = 0; to < nodeCount; to++) {
                     if ((side >>> from & 1) == (side >>> to & 1)) {
-                        open |= 1 << (from * nodes + to);
+                        open |= 1 << (from * nodeCount + to);
                     }
                 }
             }
@@ -66,15 +66,15 @@ public final class LinkSets {
         return sets;
     }
 
-    private static int self(int nodes) {
+    private static int loopbackLinks(int nodeCount) {
         int self = 0;
-        for (int node = 0; node < nodes; node++) {
-            self |= 1 << (node * nodes + node);
+        for (int node = 0; node < nodeCount; node++) {
+            self |= 1 << (node * nodeCount + node);
         }
         return self;
     }
 
-    private static int all(int nodes) {
-        return (1 << (nodes * nodes)) - 1;
+    private static int allLinks(int nodeCount) {
+        return (1 << (nodeCount * nodeCount)) - 1;
     }
 }

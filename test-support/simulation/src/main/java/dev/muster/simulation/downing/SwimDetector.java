@@ -2,13 +2,13 @@ package dev.muster.simulation.downing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.Isolation;
-import dev.muster.membership.swim.Message.Packet;
-import dev.muster.membership.swim.Output;
 import dev.muster.membership.swim.PacketCodec;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.Swim;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimOutput;
 import dev.muster.membership.swim.SwimSettings;
-import dev.muster.simulation.Timer;
+import dev.muster.simulation.VirtualTimer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,107 +18,107 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** What a real node has: SWIM, which watches all, and Pekko's heartbeats, by which each member watches the next ones in the ring. */
-final class SwimDetector implements Detector, Output.Handler {
+final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler {
     private static final PacketCodec CODEC = new PacketCodec("simulation");
-    private static final int WATCHED = 9;
+    private static final int MONITORED_MEMBERS = 9;
     private static final long UNSEEN = Long.MIN_VALUE;
 
-    private final World world;
-    private final Node node;
+    private final DowningWorld world;
+    private final SimulatedDowningNode node;
     private final Swim swim;
-    private final WatchedMembers watched;
+    private final HeartbeatMonitor monitor;
     private final SortedMap<NodeId, Status> statuses = new TreeMap<>();
-    private final long[] firstNanos;
-    private long met;
-    private long missing;
-    private long beatNanos;
+    private final long[] firstHeartbeatSentNanos;
+    private long knownMembers;
+    private long unreachableMembers;
+    private long lastHeartbeatNanos;
     private long version;
     private Isolation isolation = Isolation.CONNECTED;
-    private @Nullable Timer timer;
+    private @Nullable VirtualTimer timer;
 
-    SwimDetector(World world, Node node) {
+    SwimDetector(DowningWorld world, SimulatedDowningNode node) {
         this.world = world;
         this.node = node;
-        this.watched = new WatchedMembers(node::clock);
-        this.firstNanos = new long[world.cast.runs];
-        Arrays.fill(firstNanos, UNSEEN);
+        this.monitor = new HeartbeatMonitor(node::localClockNanos);
+        this.firstHeartbeatSentNanos = new long[world.nodeTable.nodeCount];
+        Arrays.fill(firstHeartbeatSentNanos, UNSEEN);
         this.swim = new Swim(
-                world.cast.node(node.run),
-                world.network.nowNanos() / World.MILLISECOND + node.run,
+                world.nodeTable.nodeId(node.nodeIndex),
+                world.network.nowNanos() / DowningWorld.MILLISECOND + node.nodeIndex,
                 SwimSettings.lan(),
-                world.network.random("swim " + node.run),
-                node.clock());
+                world.network.random("swim " + node.nodeIndex),
+                node.localClockNanos());
     }
 
     // ---- SWIM
 
     @Override
-    public void heard(int run, long others) {
+    public void onHeardFrom(int nodeIndex, long heardBySender) {
         // SWIM asks for itself
     }
 
     @Override
-    public long hears() {
+    public long directlyHeardNodes() {
         return 0;
     }
 
     @Override
-    public void receive(Frame frame) {
-        if (frame instanceof Frame.Probed probed) {
-            Packet packet = CODEC.decode(probed.bytes().array());
-            if (!node.daemon.gossip().isRemoved(world.cast.run(packet.from()))) {
-                carryOut(swim.receive(node.clock(), packet));
+    public void receive(SimulatedFrame frame) {
+        if (frame instanceof SimulatedFrame.SwimPacket swimPacket) {
+            Packet packet = CODEC.decode(swimPacket.bytes().array());
+            if (!node.daemon.gossip().isRemoved(world.nodeTable.indexOf(packet.from()))) {
+                execute(swim.receive(node.localClockNanos(), packet));
             }
-        } else if (frame instanceof Frame.Beat beat && beat.to() == node.run) {
-            if (beat.isAnswer()) {
-                watched.heartbeat(world.cast.node(beat.from()));
+        } else if (frame instanceof SimulatedFrame.Heartbeat heartbeat && heartbeat.to() == node.nodeIndex) {
+            if (heartbeat.isReply()) {
+                monitor.recordHeartbeat(world.nodeTable.nodeId(heartbeat.from()));
             } else {
-                beat(beat.from(), true);
+                sendHeartbeat(heartbeat.from(), true);
             }
         }
     }
 
-    private void carryOut(List<Output> outputs) {
-        outputs.forEach(output -> output.handledBy(this));
-        Timer set = timer;
-        if (set != null) {
-            set.cancel();
+    private void execute(List<SwimOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+        VirtualTimer pendingTimer = timer;
+        if (pendingTimer != null) {
+            pendingTimer.cancel();
         }
-        long waitNanos = Math.max(World.MILLISECOND, swim.nextTickNanos() - node.clock());
-        timer = world.network.after(node.name, waitNanos, () -> carryOut(swim.tick(node.clock())));
+        long waitNanos = Math.max(DowningWorld.MILLISECOND, swim.nextTickNanos() - node.localClockNanos());
+        timer = world.network.scheduleTimer(node.name, waitNanos, () -> execute(swim.tick(node.localClockNanos())));
     }
 
     @Override
-    public void send(Output.Send output) {
+    public void onSend(SwimOutput.Send output) {
         ByteBuffer bytes = ByteBuffer.wrap(CODEC.encode(output.packet()));
-        world.network.send(node.name, output.to().host(), new Frame.Probed(bytes));
+        world.network.send(node.name, output.to().host(), new SimulatedFrame.SwimPacket(bytes));
     }
 
     @Override
-    public void changed(Output.Changed output) {
+    public void onMemberChanged(SwimOutput.MemberChanged output) {
         NodeId subject = output.after().node();
         Status status = output.after().status();
         if (status.isFinal() ? statuses.remove(subject) != null : statuses.put(subject, status) != status) {
             version++;
         }
-        watched.follow(swim, output);
+        monitor.onMemberChanged(swim, output);
     }
 
     @Override
-    public void linkChanged(Output.LinkChanged output) {
-        watched.follow(output.peer(), output.link());
+    public void onLinkChanged(SwimOutput.LinkChanged output) {
+        monitor.onLinkChanged(output.peer(), output.link());
     }
 
     @Override
-    public void isolationChanged(Output.IsolationChanged output) {
+    public void onIsolationChanged(SwimOutput.IsolationChanged output) {
         isolation = output.isolation();
         version++;
-        watched.follow(isolation);
+        monitor.onIsolationChanged(isolation);
     }
 
     @Override
-    public void expelled(Output.Expelled output) {
-        node.expelled();
+    public void onExpelled(SwimOutput.Expelled output) {
+        node.onExpelled();
     }
 
     @Override
@@ -139,44 +139,54 @@ final class SwimDetector implements Detector, Output.Handler {
     // ---- Pekko
 
     @Override
-    public long unavailable(long members) {
-        Bits.forEach(members & ~met, run -> carryOut(swim.meet(node.clock(), world.cast.node(run))));
-        Bits.forEach(met & ~members, run -> carryOut(swim.remove(node.clock(), world.cast.node(run))));
-        met = members;
-        long receivers = next(members) | (missing & members);
-        if (node.clock() - beatNanos >= WatchedMembers.HEARTBEAT.toNanos()) {
-            beatNanos = node.clock();
-            Bits.forEach(receivers, this::beat);
+    public long findUnreachable(long members) {
+        BitMasks.forEach(
+                members & ~knownMembers,
+                nodeIndex -> execute(swim.addClusterMember(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
+        BitMasks.forEach(
+                knownMembers & ~members,
+                nodeIndex -> execute(swim.remove(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
+        knownMembers = members;
+        long receivers = nextMembersInRing(members) | (unreachableMembers & members);
+        if (node.localClockNanos() - lastHeartbeatNanos >= HeartbeatMonitor.HEARTBEAT_INTERVAL.toNanos()) {
+            lastHeartbeatNanos = node.localClockNanos();
+            BitMasks.forEach(receivers, this::monitorAndSendHeartbeat);
         }
-        List<NodeId> kept = new ArrayList<>();
-        Bits.forEach(receivers, run -> kept.add(world.cast.node(run)));
-        watched.retain(kept);
-        missing = 0;
-        Bits.forEach(receivers, run -> missing |= watched.isAvailable(world.cast.node(run)) ? 0 : Bits.of(run));
-        return missing;
+        List<NodeId> monitored = new ArrayList<>();
+        BitMasks.forEach(receivers, nodeIndex -> monitored.add(world.nodeTable.nodeId(nodeIndex)));
+        monitor.retainMembers(monitored);
+        unreachableMembers = 0;
+        BitMasks.forEach(
+                receivers,
+                nodeIndex -> unreachableMembers |=
+                        monitor.isAvailable(world.nodeTable.nodeId(nodeIndex)) ? 0 : BitMasks.of(nodeIndex));
+        return unreachableMembers;
     }
 
     /** Whoever has not answered after a second is watched all the same. */
-    private void beat(int run) {
-        firstNanos[run] = firstNanos[run] == UNSEEN ? node.clock() : firstNanos[run];
-        NodeId member = world.cast.node(run);
-        if (!watched.isWatched(member) && node.clock() - firstNanos[run] >= 1_000 * World.MILLISECOND) {
-            watched.heartbeat(member);
+    private void monitorAndSendHeartbeat(int nodeIndex) {
+        firstHeartbeatSentNanos[nodeIndex] = firstHeartbeatSentNanos[nodeIndex] == UNSEEN
+                ? node.localClockNanos()
+                : firstHeartbeatSentNanos[nodeIndex];
+        NodeId member = world.nodeTable.nodeId(nodeIndex);
+        if (!monitor.isMonitored(member)
+                && node.localClockNanos() - firstHeartbeatSentNanos[nodeIndex] >= 1_000 * DowningWorld.MILLISECOND) {
+            monitor.recordHeartbeat(member);
         }
-        beat(run, false);
+        sendHeartbeat(nodeIndex, false);
     }
 
-    private void beat(int run, boolean isAnswer) {
-        String there = Cast.nameOf(world.cast.addressOf(run));
-        world.network.send(node.name, there, new Frame.Beat(node.run, run, isAnswer));
+    private void sendHeartbeat(int nodeIndex, boolean isReply) {
+        String hostName = NodeTable.hostName(world.nodeTable.addressOf(nodeIndex));
+        world.network.send(node.name, hostName, new SimulatedFrame.Heartbeat(node.nodeIndex, nodeIndex, isReply));
     }
 
     /** The next members after this one, by address. */
-    private long next(long members) {
+    private long nextMembersInRing(long members) {
         long next = 0;
-        for (int step = 1; step < world.cast.addresses && Long.bitCount(next) < WATCHED; step++) {
-            int address = (world.cast.addressOf(node.run) + step) % world.cast.addresses;
-            next |= members & world.cast.neighbours(address);
+        for (int step = 1; step < world.nodeTable.addressCount && Long.bitCount(next) < MONITORED_MEMBERS; step++) {
+            int address = (world.nodeTable.addressOf(node.nodeIndex) + step) % world.nodeTable.addressCount;
+            next |= members & world.nodeTable.nodesAtSameAddress(address);
         }
         return next;
     }

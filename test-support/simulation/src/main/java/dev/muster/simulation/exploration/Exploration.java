@@ -1,11 +1,11 @@
 package dev.muster.simulation.exploration;
 
-import dev.muster.simulation.Digest;
 import dev.muster.simulation.Explorer;
-import dev.muster.simulation.downing.Scenario;
-import dev.muster.simulation.downing.Scenario.Disturbance;
-import dev.muster.simulation.downing.Scenario.Disturbance.Kind;
-import dev.muster.simulation.downing.Scenario.Links;
+import dev.muster.simulation.StateDigest;
+import dev.muster.simulation.downing.ExplorationScenario;
+import dev.muster.simulation.downing.ExplorationScenario.Disturbance;
+import dev.muster.simulation.downing.ExplorationScenario.Disturbance.Kind;
+import dev.muster.simulation.downing.ExplorationScenario.LinkMode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,89 +15,92 @@ import org.jspecify.annotations.Nullable;
 /** Runs every schedule of a scenario: at each time, every disturbance that is left, and none. Each state once. */
 public final class Exploration implements Explorer.State<Exploration.Step> {
     /** What is explored, by name. */
-    public static final Map<String, Scenario> SCENARIOS = scenarios();
+    public static final Map<String, ExplorationScenario> SCENARIOS = createScenarios();
 
     /** How long the beginning may take until all are up and have leases. */
-    private static final int FIRST_ROUNDS = 24;
+    private static final int WARMUP_STEPS = 24;
 
     /** A disturbance, or without one a round. */
-    public record Step(@Nullable Disturbance disturbance, String text) {
+    public record Step(@Nullable Disturbance disturbance, String description) {
         private static final Step ROUND = new Step(null, "round");
 
         @Override
         public String toString() {
-            return text;
+            return description;
         }
     }
 
-    private final SmallWorld world;
-    private int left;
+    private final ExploredCluster cluster;
+    private int remainingDisturbances;
 
-    private static Map<String, Scenario> scenarios() {
-        Map<String, Scenario> scenarios = new LinkedHashMap<>();
-        scenarios.put("partitions-of-3", Scenario.of(3, 2, Links.BOTH_WAYS, Kind.LINKS));
+    private static Map<String, ExplorationScenario> createScenarios() {
+        Map<String, ExplorationScenario> scenarios = new LinkedHashMap<>();
+        scenarios.put("partitions-of-3", ExplorationScenario.of(3, 2, LinkMode.BOTH_WAYS, Kind.LINKS));
         scenarios.put(
                 "partitions-of-3-seen-late",
-                Scenario.of(3, 2, Links.BOTH_WAYS, Kind.LINKS).doubtingAfter(1));
-        scenarios.put("one-way-cuts-of-3", Scenario.of(3, 2, Links.ONE_WAY, Kind.LINKS));
-        scenarios.put("late-messages-of-3", Scenario.of(3, 2, Links.BOTH_WAYS, Kind.LINKS, Kind.DELAY));
-        scenarios.put("crashes-of-3", Scenario.of(3, 3, Links.HALVES, Kind.LINKS, Kind.CRASH));
-        scenarios.put("pauses-and-leaves-of-3", Scenario.of(3, 3, Links.HALVES, Kind.LINKS, Kind.PAUSE, Kind.LEAVE));
+                ExplorationScenario.of(3, 2, LinkMode.BOTH_WAYS, Kind.LINKS).withDetectionDelay(1));
+        scenarios.put("one-way-cuts-of-3", ExplorationScenario.of(3, 2, LinkMode.ONE_WAY, Kind.LINKS));
+        scenarios.put("late-messages-of-3", ExplorationScenario.of(3, 2, LinkMode.BOTH_WAYS, Kind.LINKS, Kind.DELAY));
+        scenarios.put("crashes-of-3", ExplorationScenario.of(3, 3, LinkMode.HALVES, Kind.LINKS, Kind.CRASH));
+        scenarios.put(
+                "pauses-and-leaves-of-3",
+                ExplorationScenario.of(3, 3, LinkMode.HALVES, Kind.LINKS, Kind.PAUSE, Kind.LEAVE));
         scenarios.put(
                 "joins-and-leaves-of-3-and-1",
-                Scenario.of(3, 3, Links.HALVES, Kind.LINKS, Kind.JOIN, Kind.LEAVE)
-                        .joinedBy(1));
-        scenarios.put("partitions-of-5", Scenario.of(5, 2, Links.HALVES, Kind.LINKS));
+                ExplorationScenario.of(3, 3, LinkMode.HALVES, Kind.LINKS, Kind.JOIN, Kind.LEAVE)
+                        .withJoiners(1));
+        scenarios.put("partitions-of-5", ExplorationScenario.of(5, 2, LinkMode.HALVES, Kind.LINKS));
         return scenarios;
     }
 
-    private Exploration(SmallWorld world, int left) {
-        this.world = world;
-        this.left = left;
+    private Exploration(ExploredCluster cluster, int remainingDisturbances) {
+        this.cluster = cluster;
+        this.remainingDisturbances = remainingDisturbances;
     }
 
     /** From the time when all are up, and no more than so many states. */
-    public static Explorer.Result<Step> explore(Scenario scenario, int mostStates) {
-        SmallWorld world = new SmallWorld(scenario);
-        for (int round = 0; round < FIRST_ROUNDS; round++) {
-            world.step();
+    public static Explorer.Result<Step> explore(ExplorationScenario scenario, int maxStates) {
+        ExploredCluster cluster = new ExploredCluster(scenario);
+        for (int round = 0; round < WARMUP_STEPS; round++) {
+            cluster.runHalfRound();
         }
-        return Explorer.explore(new Exploration(world, scenario.disturbances()), mostStates);
+        return Explorer.explore(new Exploration(cluster, scenario.maxDisturbances()), maxStates);
     }
 
     @Override
-    public List<Step> steps() {
+    public List<Step> enabledSteps() {
         List<Step> steps = new ArrayList<>();
-        if (left > 0) {
-            world.disturbances().forEach(disturbance -> steps.add(new Step(disturbance, disturbance + "" + world)));
+        if (remainingDisturbances > 0) {
+            cluster.possibleDisturbances()
+                    .forEach(disturbance -> steps.add(new Step(disturbance, disturbance + "" + cluster)));
         }
         steps.add(Step.ROUND);
         return steps;
     }
 
     @Override
-    public void take(Step step) {
+    public void apply(Step step) {
         Disturbance disturbance = step.disturbance();
         if (disturbance == null) {
-            world.step();
+            cluster.runHalfRound();
         } else {
-            world.disturb(disturbance);
-            left--;
+            cluster.applyDisturbance(disturbance);
+            remainingDisturbances--;
         }
     }
 
     @Override
     public Exploration copy() {
-        return new Exploration(world.copy(), left);
+        return new Exploration(cluster.copy(), remainingDisturbances);
     }
 
     @Override
-    public Digest.Value digest() {
-        return world.digest();
+    public StateDigest.Value digest() {
+        return cluster.digest();
     }
 
     @Override
     public int budget() {
-        return left;
+        return remainingDisturbances;
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.simulation.membership;
 
-import dev.muster.simulation.downing.ClusterRun;
+import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.stream.LongStream;
 
 /** Clusters from their first node on, with and without a store: there must be one in the end, and never two that share a store. */
@@ -9,18 +9,21 @@ final class ClusterExperiment {
 
     private ClusterExperiment() {}
 
-    static Figures run(SimOptions options) {
-        Figures figures = new Figures();
-        for (ClusterRun.Store store : ClusterRun.Store.values()) {
+    static ExperimentReport run(SimOptions options) {
+        ExperimentReport report = new ExperimentReport();
+        for (ClusterLifecycleRun.StoreMode storeMode : ClusterLifecycleRun.StoreMode.values()) {
             int seeds = options.seedsOr(SEEDS);
             LongStream.range(options.firstSeed(), options.firstSeed() + seeds)
                     .parallel()
-                    .mapToObj(seed -> ClusterRun.run(seed, store)
-                            .map(broken -> "seed " + seed + " with store " + store + ": " + broken))
-                    .forEachOrdered(broken -> broken.ifPresent(what -> figures.require(false, what)));
-            figures.add("cluster.runs." + (store == ClusterRun.Store.SHARED ? "with-store" : "without-store"), seeds);
+                    .mapToObj(seed -> ClusterLifecycleRun.run(seed, storeMode)
+                            .map(violation -> "seed " + seed + " with store " + storeMode + ": " + violation))
+                    .forEachOrdered(violation -> violation.ifPresent(message -> report.require(false, message)));
+            report.print(
+                    "cluster.runs."
+                            + (storeMode == ClusterLifecycleRun.StoreMode.SHARED ? "with-store" : "without-store"),
+                    seeds);
         }
-        figures.add("cluster.runs-broken", figures.missed().size());
-        return figures;
+        report.print("cluster.runs-broken", report.failures().size());
+        return report;
     }
 }

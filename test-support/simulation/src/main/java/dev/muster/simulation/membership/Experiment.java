@@ -29,26 +29,27 @@ enum Experiment {
     /** Clusters from their first node on, with and without a store. */
     CLUSTER;
 
-    private static final Set<Experiment> OF_DOWNING = EnumSet.of(SICK, EXPLORE, CLUSTER);
+    private static final Set<Experiment> DOWNING_EXPERIMENTS = EnumSet.of(SICK, EXPLORE, CLUSTER);
 
     /** The one called {@code name}, of those there are for {@code subject}. */
-    static Experiment named(String subject, String name) {
-        List<Experiment> choice = Arrays.stream(values())
-                .filter(experiment -> subject.equals("downing") == OF_DOWNING.contains(experiment))
+    static Experiment byName(String subject, String name) {
+        List<Experiment> candidates = Arrays.stream(values())
+                .filter(experiment -> subject.equals("downing") == DOWNING_EXPERIMENTS.contains(experiment))
                 .toList();
-        return choice.stream()
-                .filter(experiment -> experiment.word().equals(name))
+        return candidates.stream()
+                .filter(experiment -> experiment.optionValue().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("--experiment must be one of "
-                        + choice.stream().map(Experiment::word).collect(Collectors.joining(", ")) + ", was " + name));
+                        + candidates.stream().map(Experiment::optionValue).collect(Collectors.joining(", ")) + ", was "
+                        + name));
     }
 
-    private String word() {
+    private String optionValue() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    Figures run(SimOptions options) {
-        Function<SimOptions, Figures> experiment = switch (this) {
+    ExperimentReport run(SimOptions options) {
+        Function<SimOptions, ExperimentReport> experiment = switch (this) {
             case LIFEGUARD -> LifeguardExperiment::run;
             case SCALE -> ScaleExperiment::run;
             case ONEWAY -> OneWayExperiment::run;

@@ -5,20 +5,22 @@ import dev.muster.simulation.exploration.Exploration;
 
 /** Every order of some disturbances of small clusters, in none of which two nodes may act for the same. Takes a minute or two. */
 final class ExplorationExperiment {
-    private static final int MOST_STATES = 2_000_000;
+    private static final int MAX_STATES = 2_000_000;
 
     private ExplorationExperiment() {}
 
-    static Figures run(SimOptions options) {
-        Figures figures = new Figures();
+    static ExperimentReport run(SimOptions options) {
+        ExperimentReport report = new ExperimentReport();
         Exploration.SCENARIOS.forEach((name, scenario) -> {
-            Explorer.Result<?> result = Exploration.explore(scenario, MOST_STATES);
-            String wrong = result.states() >= MOST_STATES ? "there are more states" : result.wrong();
-            figures.add("explore." + name + ".states", result.states());
-            if (!wrong.isEmpty()) {
-                figures.require(false, name + ": " + wrong + " after " + result.schedule());
+            Explorer.Result<?> result = Exploration.explore(scenario, MAX_STATES);
+            String violation = result.states() >= MAX_STATES
+                    ? "the state limit was reached before the exploration finished"
+                    : result.violation();
+            report.print("explore." + name + ".states", result.states());
+            if (!violation.isEmpty()) {
+                report.require(false, name + ": " + violation + " after " + result.schedule());
             }
         });
-        return figures;
+        return report;
     }
 }

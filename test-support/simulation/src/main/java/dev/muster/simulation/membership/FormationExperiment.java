@@ -1,28 +1,28 @@
 package dev.muster.simulation.membership;
 
 import dev.muster.faults.FaultPlan;
+import dev.muster.simulation.formation.FormationRaceResult;
 import dev.muster.simulation.formation.FormationSimulation;
-import dev.muster.simulation.formation.Result;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
 /** A thousand races of starting nodes; each must end with exactly one cluster, and no instant see two. */
 final class FormationExperiment {
-    static final int SEEDS = 1_000;
+    static final int DEFAULT_SEEDS = 1_000;
 
     private FormationExperiment() {}
 
-    static Figures run(SimOptions options) {
+    static ExperimentReport run(SimOptions options) {
         return run(options, Optional.empty());
     }
 
     /** Under the faults of {@code plan}, or under those that each race draws, for as long as the options say. */
-    static Figures run(SimOptions options, Optional<FaultPlan> plan) {
+    static ExperimentReport run(SimOptions options, Optional<FaultPlan> plan) {
         long chaosNanos = options.minutes() == 0
-                ? FormationSimulation.leastChaosNanos()
+                ? FormationSimulation.defaultMinChaosNanos()
                 : options.minutes() * 60L * SwimCluster.SECOND;
-        List<Result> results = LongStream.range(0, options.seedsOr(SEEDS))
+        List<FormationRaceResult> results = LongStream.range(0, options.seedsOr(DEFAULT_SEEDS))
                 .map(offset -> options.firstSeed() + offset)
                 .parallel()
                 .mapToObj(seed -> plan.map(faults -> FormationSimulation.run(seed, options.nodes(), faults))
@@ -30,24 +30,25 @@ final class FormationExperiment {
                 .toList();
         Percentiles settled = new Percentiles();
         results.forEach(result -> settled.add(result.settledNanos()));
-        Figures figures = new Figures();
-        figures.add("formation.races", results.size());
-        figures.add(
+        ExperimentReport report = new ExperimentReport();
+        report.print("formation.races", results.size());
+        report.print(
                 "formation.attempts",
-                results.stream().mapToInt(Result::attempts).sum());
-        figures.add(
+                results.stream().mapToInt(FormationRaceResult::voteRequests).sum());
+        report.print(
                 "formation.dissolved",
-                results.stream().mapToInt(Result::dissolved).sum());
-        figures.add("formation.settled-seconds.median", settled.seconds(50));
-        figures.add("formation.settled-seconds.p99", settled.seconds(99));
-        for (Result result : results) {
+                results.stream().mapToInt(FormationRaceResult::dissolutions).sum());
+        report.print("formation.settled-seconds.median", settled.percentileSeconds(50));
+        report.print("formation.settled-seconds.p99", settled.percentileSeconds(99));
+        for (FormationRaceResult result : results) {
             if (result.violation() != null) {
-                figures.require(
+                report.require(
                         false,
                         "seed " + result.seed() + ": " + result.violation()
-                                + "; again: ./muster sim formation --seeds 1 --seed " + result.seed() + options.rest());
+                                + "; replay with: ./muster sim formation --seeds 1 --seed " + result.seed()
+                                + options.replayArguments());
             }
         }
-        return figures;
+        return report;
     }
 }

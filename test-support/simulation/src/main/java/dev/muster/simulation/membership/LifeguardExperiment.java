@@ -24,213 +24,223 @@ import java.util.stream.IntStream;
  */
 final class LifeguardExperiment {
     static final int NODES = 128;
-    private static final long QUIET = 15 * SwimCluster.SECOND;
-    private static final long END = 120 * SwimCluster.SECOND;
-    private static final int[] SICK = {1, 4, 8, 12, 16, 20, 24, 28, 32};
+    private static final long WARMUP_NANOS = 15 * SwimCluster.SECOND;
+    private static final long END_NANOS = 120 * SwimCluster.SECOND;
+    private static final int[] BLOCKED_NODE_COUNTS = {1, 4, 8, 12, 16, 20, 24, 28, 32};
     private static final long[] LONG_PAUSES_MILLIS = {16_384, 32_768};
     private static final long[] PAUSES_MILLIS = {128, 512, 2_048, 8_192, 16_384, 32_768};
     private static final long[] INTERVALS_MILLIS = {1, 4, 16, 64, 256, 1_024, 4_096, 16_384};
-    private static final int[] SLOW = {4, 8, 16, 32};
+    private static final int[] SLOW_NODE_COUNTS = {4, 8, 16, 32};
 
     private LifeguardExperiment() {}
 
     /**
      * What one or more runs gave.
      *
-     * @param first from the block to the first node that held the blocked one unreachable
-     * @param full from the block to the last healthy node that did
-     * @param figures counts, by name
+     * @param firstDetection from the block to the first node that held the blocked one unreachable
+     * @param fullDissemination from the block to the last healthy node that did
+     * @param counts counts, by name
      */
-    record Outcome(Percentiles first, Percentiles full, Map<String, Double> figures) {
-        static Outcome empty() {
-            return new Outcome(new Percentiles(), new Percentiles(), new TreeMap<>());
+    record Measurements(Percentiles firstDetection, Percentiles fullDissemination, Map<String, Double> counts) {
+        static Measurements empty() {
+            return new Measurements(new Percentiles(), new Percentiles(), new TreeMap<>());
         }
 
-        void add(Outcome other) {
-            first.addAll(other.first);
-            full.addAll(other.full);
-            other.figures.forEach((name, value) -> figures.merge(name, value, Double::sum));
+        void add(Measurements other) {
+            firstDetection.addAll(other.firstDetection);
+            fullDissemination.addAll(other.fullDissemination);
+            other.counts.forEach((name, value) -> counts.merge(name, value, Double::sum));
         }
 
         double perNodeSecond(String name) {
-            return figure(name) / figure("node-seconds");
+            return count(name) / count("node-seconds");
         }
 
-        double figure(String name) {
-            return figures.getOrDefault(name, 0.0);
+        double count(String name) {
+            return counts.getOrDefault(name, 0.0);
         }
     }
 
     /** All three set-ups for all three protocols; {@code --seeds} sets the repetitions of the others than interval. */
-    static Figures run(SimOptions options) {
-        Figures figures = new Figures();
-        Map<Variant, Outcome> thresholds = new EnumMap<>(Variant.class);
-        Map<Variant, Outcome> intervals = new EnumMap<>(Variant.class);
-        Map<Variant, Outcome> slows = new EnumMap<>(Variant.class);
-        for (Variant variant : Variant.values()) {
+    static ExperimentReport run(SimOptions options) {
+        ExperimentReport report = new ExperimentReport();
+        Map<SwimVariant, Measurements> thresholds = new EnumMap<>(SwimVariant.class);
+        Map<SwimVariant, Measurements> intervals = new EnumMap<>(SwimVariant.class);
+        Map<SwimVariant, Measurements> slows = new EnumMap<>(SwimVariant.class);
+        for (SwimVariant variant : SwimVariant.values()) {
             String name = "lifeguard." + variant.name().toLowerCase(Locale.ROOT);
-            thresholds.put(variant, threshold(variant, options.firstSeed(), options.seedsOr(3)));
-            detection(
-                    figures,
+            thresholds.put(variant, runThresholdScenario(variant, options.firstSeed(), options.seedsOr(3)));
+            printDetectionTimes(
+                    report,
                     name + ".first-seconds",
-                    outcome(thresholds, variant).first());
-            detection(
-                    figures,
+                    measurementsOf(thresholds, variant).firstDetection());
+            printDetectionTimes(
+                    report,
                     name + ".full-seconds",
-                    outcome(thresholds, variant).full());
-            intervals.put(variant, interval(variant, options.firstSeed(), 1));
-            load(figures, name + ".interval", outcome(intervals, variant));
-            slows.put(variant, slow(variant, options.firstSeed(), options.seedsOr(3)));
-            load(figures, name + ".slow", outcome(slows, variant));
+                    measurementsOf(thresholds, variant).fullDissemination());
+            intervals.put(variant, runIntervalScenario(variant, options.firstSeed(), 1));
+            printLoad(report, name + ".interval", measurementsOf(intervals, variant));
+            slows.put(variant, runSlowScenario(variant, options.firstSeed(), options.seedsOr(3)));
+            printLoad(report, name + ".slow", measurementsOf(slows, variant));
         }
-        judge(figures, thresholds, intervals, slows);
-        return figures;
+        checkTargets(report, thresholds, intervals, slows);
+        return report;
     }
 
-    private static void detection(Figures figures, String name, Percentiles seconds) {
-        figures.add(name + ".samples", seconds.count());
-        figures.add(name + ".median", seconds.seconds(50));
-        figures.add(name + ".p99", seconds.seconds(99));
-        figures.add(name + ".p999", seconds.seconds(99.9));
+    private static void printDetectionTimes(ExperimentReport report, String name, Percentiles seconds) {
+        report.print(name + ".samples", seconds.count());
+        report.print(name + ".median", seconds.percentileSeconds(50));
+        report.print(name + ".p99", seconds.percentileSeconds(99));
+        report.print(name + ".p999", seconds.percentileSeconds(99.9));
     }
 
-    private static void load(Figures figures, String name, Outcome outcome) {
-        figures.add(name + ".runs", outcome.figure("runs"));
-        figures.add(name + ".false-alarms", outcome.figure("false-alarms"));
-        figures.add(name + ".false-alarms-at-healthy", outcome.figure("false-alarms-at-healthy"));
-        figures.add(name + ".packets-per-node-second", outcome.perNodeSecond("packets"));
-        figures.add(name + ".bytes-per-node-second", outcome.perNodeSecond("bytes"));
+    private static void printLoad(ExperimentReport report, String name, Measurements measurements) {
+        report.print(name + ".runs", measurements.count("runs"));
+        report.print(name + ".false-alarms", measurements.count("false-alarms"));
+        report.print(name + ".false-alarms-at-healthy", measurements.count("false-alarms-at-healthy"));
+        report.print(name + ".packets-per-node-second", measurements.perNodeSecond("packets"));
+        report.print(name + ".bytes-per-node-second", measurements.perNodeSecond("bytes"));
     }
 
     /** What must be reached: the paper's figures by plain SWIM, so that the simulator is believed, then ours. */
-    private static void judge(
-            Figures figures,
-            Map<Variant, Outcome> thresholds,
-            Map<Variant, Outcome> intervals,
-            Map<Variant, Outcome> slows) {
-        Outcome swim = outcome(thresholds, Variant.SWIM);
-        Outcome muster = outcome(thresholds, Variant.MUSTER);
-        double swimLoad = outcome(intervals, Variant.SWIM).perNodeSecond("packets");
-        double musterLoad = outcome(intervals, Variant.MUSTER).perNodeSecond("packets");
-        double musterSlow = outcome(slows, Variant.MUSTER).figure("false-alarms");
-        figures.near("lifeguard.target.swim-first-median", swim.first().seconds(50), 12.44, 0.05);
-        figures.near("lifeguard.target.swim-full-median", swim.full().seconds(50), 12.90, 0.05);
-        figures.near("lifeguard.target.swim-packets", swimLoad, 6.1, 0.1);
-        figures.atMost("lifeguard.target.muster-first-median", muster.first().seconds(50), 6.5);
-        figures.atMost("lifeguard.target.muster-first-p99", muster.first().seconds(99), 12);
-        figures.atMost(
+    private static void checkTargets(
+            ExperimentReport report,
+            Map<SwimVariant, Measurements> thresholds,
+            Map<SwimVariant, Measurements> intervals,
+            Map<SwimVariant, Measurements> slows) {
+        Measurements swim = measurementsOf(thresholds, SwimVariant.SWIM);
+        Measurements muster = measurementsOf(thresholds, SwimVariant.MUSTER);
+        double swimLoad = measurementsOf(intervals, SwimVariant.SWIM).perNodeSecond("packets");
+        double musterLoad = measurementsOf(intervals, SwimVariant.MUSTER).perNodeSecond("packets");
+        double musterSlow = measurementsOf(slows, SwimVariant.MUSTER).count("false-alarms");
+        report.printAndRequireNear(
+                "lifeguard.target.swim-first-median", swim.firstDetection().percentileSeconds(50), 12.44, 0.05);
+        report.printAndRequireNear(
+                "lifeguard.target.swim-full-median", swim.fullDissemination().percentileSeconds(50), 12.90, 0.05);
+        report.printAndRequireNear("lifeguard.target.swim-packets", swimLoad, 6.1, 0.1);
+        report.printAndRequireAtMost(
+                "lifeguard.target.muster-first-median", muster.firstDetection().percentileSeconds(50), 6.5);
+        report.printAndRequireAtMost(
+                "lifeguard.target.muster-first-p99", muster.firstDetection().percentileSeconds(99), 12);
+        report.printAndRequireAtMost(
                 "lifeguard.target.muster-false-alarms-at-healthy",
-                outcome(intervals, Variant.MUSTER).figure("false-alarms-at-healthy"),
+                measurementsOf(intervals, SwimVariant.MUSTER).count("false-alarms-at-healthy"),
                 0);
-        double blocks = muster.figure("blocks");
-        figures.require(
-                muster.first().count() == blocks && muster.full().count() == blocks,
-                "each of " + blocks + " blocked nodes must be found by all, were "
-                        + muster.first().count() + " and " + muster.full().count());
-        figures.require(
-                outcome(slows, Variant.SWIM).figure("false-alarms") > 0,
-                "plain SWIM must raise false alarms when slow");
-        figures.atMost(
+        double blocks = muster.count("blocks");
+        report.require(
+                muster.firstDetection().count() == blocks
+                        && muster.fullDissemination().count() == blocks,
+                "each of the " + blocks
+                        + " blocked nodes must be detected by all healthy nodes, but the numbers of first and "
+                        + "full detections were " + muster.firstDetection().count() + " and "
+                        + muster.fullDissemination().count());
+        report.require(
+                measurementsOf(slows, SwimVariant.SWIM).count("false-alarms") > 0,
+                "plain SWIM must produce false positives in the slow scenario");
+        report.printAndRequireAtMost(
                 "lifeguard.target.slow-false-alarms-to-swim",
-                musterSlow / Math.max(1, outcome(slows, Variant.SWIM).figure("false-alarms")),
+                musterSlow / Math.max(1, measurementsOf(slows, SwimVariant.SWIM).count("false-alarms")),
                 0.1);
-        figures.atMost(
+        report.printAndRequireAtMost(
                 "lifeguard.target.slow-false-alarms-beyond-lifeguard",
-                musterSlow - outcome(slows, Variant.LIFEGUARD).figure("false-alarms"),
+                musterSlow - measurementsOf(slows, SwimVariant.LIFEGUARD).count("false-alarms"),
                 0);
-        figures.atMost("lifeguard.target.muster-packets-to-swim", musterLoad / swimLoad, 1.25);
+        report.printAndRequireAtMost("lifeguard.target.muster-packets-to-swim", musterLoad / swimLoad, 1.25);
     }
 
-    private static Outcome outcome(Map<Variant, Outcome> outcomes, Variant variant) {
-        return Objects.requireNonNull(outcomes.get(variant));
+    private static Measurements measurementsOf(Map<SwimVariant, Measurements> allMeasurements, SwimVariant variant) {
+        return Objects.requireNonNull(allMeasurements.get(variant));
     }
 
     /** The threshold experiment: nodes blocked once, for so long that they are to be found. */
-    static Outcome threshold(Variant variant, long seed, int repetitions) {
-        return sum(IntStream.range(0, repetitions * SICK.length * LONG_PAUSES_MILLIS.length)
+    static Measurements runThresholdScenario(SwimVariant variant, long seed, int repetitions) {
+        return sum(IntStream.range(0, repetitions * BLOCKED_NODE_COUNTS.length * LONG_PAUSES_MILLIS.length)
                 .parallel()
                 .mapToObj(run -> {
-                    int sick = SICK[run % SICK.length];
-                    long pause = LONG_PAUSES_MILLIS[run / SICK.length % LONG_PAUSES_MILLIS.length];
-                    return new Run(variant, seed + run, sick).blocked(pause * SwimCluster.MILLISECOND, END);
+                    int faultyNodes = BLOCKED_NODE_COUNTS[run % BLOCKED_NODE_COUNTS.length];
+                    long pause = LONG_PAUSES_MILLIS[run / BLOCKED_NODE_COUNTS.length % LONG_PAUSES_MILLIS.length];
+                    return new LifeguardRun(variant, seed + run, faultyNodes)
+                            .runWithBlockedNodes(pause * SwimCluster.MILLISECOND, END_NANOS);
                 })
                 .toList());
     }
 
     /** The interval experiment: nodes blocked again and again; 432 runs a repetition. */
-    static Outcome interval(Variant variant, long seed, int repetitions) {
-        int grid = SICK.length * PAUSES_MILLIS.length * INTERVALS_MILLIS.length;
+    static Measurements runIntervalScenario(SwimVariant variant, long seed, int repetitions) {
+        int grid = BLOCKED_NODE_COUNTS.length * PAUSES_MILLIS.length * INTERVALS_MILLIS.length;
         return sum(IntStream.range(0, repetitions * grid)
                 .parallel()
                 .mapToObj(run -> {
-                    int sick = SICK[run % SICK.length];
-                    long pause = PAUSES_MILLIS[run / SICK.length % PAUSES_MILLIS.length];
-                    long interval =
-                            INTERVALS_MILLIS[run / SICK.length / PAUSES_MILLIS.length % INTERVALS_MILLIS.length];
-                    return new Run(variant, seed + run, sick)
-                            .blocked(pause * SwimCluster.MILLISECOND, interval * SwimCluster.MILLISECOND);
+                    int faultyNodes = BLOCKED_NODE_COUNTS[run % BLOCKED_NODE_COUNTS.length];
+                    long pause = PAUSES_MILLIS[run / BLOCKED_NODE_COUNTS.length % PAUSES_MILLIS.length];
+                    long interval = INTERVALS_MILLIS[
+                            run / BLOCKED_NODE_COUNTS.length / PAUSES_MILLIS.length % INTERVALS_MILLIS.length];
+                    return new LifeguardRun(variant, seed + run, faultyNodes)
+                            .runWithBlockedNodes(pause * SwimCluster.MILLISECOND, interval * SwimCluster.MILLISECOND);
                 })
                 .toList());
     }
 
     /** Nodes that run 10 ms in each 200 to 2000 ms and take 2 ms for each message, for 105 s. */
-    static Outcome slow(Variant variant, long seed, int repetitions) {
-        return sum(IntStream.range(0, repetitions * SLOW.length)
+    static Measurements runSlowScenario(SwimVariant variant, long seed, int repetitions) {
+        return sum(IntStream.range(0, repetitions * SLOW_NODE_COUNTS.length)
                 .parallel()
-                .mapToObj(run -> new Run(variant, seed + run, SLOW[run % SLOW.length]).slowed())
+                .mapToObj(run -> new LifeguardRun(variant, seed + run, SLOW_NODE_COUNTS[run % SLOW_NODE_COUNTS.length])
+                        .runWithSlowNodes())
                 .toList());
     }
 
-    private static Outcome sum(List<Outcome> outcomes) {
-        Outcome sum = Outcome.empty();
-        outcomes.forEach(sum::add);
+    private static Measurements sum(List<Measurements> allMeasurements) {
+        Measurements sum = Measurements.empty();
+        allMeasurements.forEach(sum::add);
         return sum;
     }
 
-    private static final class Run {
+    private static final class LifeguardRun {
         private final SwimCluster cluster;
-        private final Set<String> sick = new TreeSet<>();
+        private final Set<String> faultyNodes = new TreeSet<>();
         private final Map<NodeId, Long> blockedAt = new HashMap<>();
-        private final Map<NodeId, Set<String>> foundBy = new HashMap<>();
-        private final Outcome outcome = Outcome.empty();
+        private final Map<NodeId, Set<String>> detectedBy = new HashMap<>();
+        private final Measurements measurements = Measurements.empty();
         private int blocks;
 
-        Run(Variant variant, long seed, int sickNodes) {
-            this.cluster = SwimCluster.formed(seed, NODES, variant);
+        LifeguardRun(SwimVariant variant, long seed, int faultyNodeCount) {
+            this.cluster = SwimCluster.createFormed(seed, NODES, variant);
             List<String> names = new ArrayList<>(cluster.names());
             Collections.shuffle(names, new Random(seed));
-            sick.addAll(names.subList(0, sickNodes));
-            cluster.invariants.excused.addAll(sick);
-            cluster.observe((at, before, after) -> {
+            faultyNodes.addAll(names.subList(0, faultyNodeCount));
+            cluster.invariants.exemptHosts.addAll(faultyNodes);
+            cluster.addObserver((observer, before, after) -> {
                 if (after.status() == Status.UNREACHABLE
-                        && before.map(held -> held.status() != Status.UNREACHABLE)
+                        && before.map(previous -> previous.status() != Status.UNREACHABLE)
                                 .orElse(true)) {
-                    found(at, after.node());
+                    onDeclaredUnreachable(observer, after.node());
                 }
             });
         }
 
-        Outcome blocked(long pauseNanos, long intervalNanos) {
-            sick.forEach(name -> cluster.network.at(QUIET, () -> block(name, pauseNanos, intervalNanos)));
-            cluster.network.runUntil(END);
-            return figures();
+        Measurements runWithBlockedNodes(long pauseNanos, long intervalNanos) {
+            faultyNodes.forEach(
+                    name -> cluster.network.scheduleAt(WARMUP_NANOS, () -> block(name, pauseNanos, intervalNanos)));
+            cluster.network.runUntil(END_NANOS);
+            return collectCounts();
         }
 
         private void block(String name, long pauseNanos, long intervalNanos) {
             NodeId node = cluster.node(name).id;
             blockedAt.put(node, cluster.network.nowNanos());
             blocks++;
-            foundBy.remove(node);
-            cluster.network.jam(name);
+            detectedBy.remove(node);
+            cluster.network.blockOnNextSend(name);
             long resumeNanos = cluster.network.nowNanos() + pauseNanos;
-            cluster.network.at(resumeNanos, () -> {
+            cluster.network.scheduleAt(resumeNanos, () -> {
                 blockedAt.remove(node);
                 cluster.network.resume(name);
             });
-            cluster.network.at(resumeNanos + intervalNanos, () -> block(name, pauseNanos, intervalNanos));
+            cluster.network.scheduleAt(resumeNanos + intervalNanos, () -> block(name, pauseNanos, intervalNanos));
         }
 
-        Outcome slowed() {
+        Measurements runWithSlowNodes() {
             Slowness slowness = new Slowness(
                     10 * SwimCluster.MILLISECOND,
                     200 * SwimCluster.MILLISECOND,
@@ -238,48 +248,51 @@ final class LifeguardExperiment {
                     2 * SwimCluster.MILLISECOND,
                     1_024,
                     DrainOrder.TIMERS_FIRST);
-            sick.forEach(name -> cluster.network.at(QUIET, () -> cluster.network.slow(name, slowness)));
-            cluster.network.runUntil(END);
-            return figures();
+            faultyNodes.forEach(
+                    name -> cluster.network.scheduleAt(WARMUP_NANOS, () -> cluster.network.slowDown(name, slowness)));
+            cluster.network.runUntil(END_NANOS);
+            return collectCounts();
         }
 
-        private void found(SwimNode at, NodeId node) {
+        private void onDeclaredUnreachable(SwimNode observer, NodeId node) {
             Long since = blockedAt.get(node);
             if (since == null) {
                 return;
             }
-            long taken = cluster.network.nowNanos() - since;
-            Set<String> finders = foundBy.computeIfAbsent(node, first -> new TreeSet<>());
-            if (finders.isEmpty()) {
-                outcome.first().add(taken);
+            long elapsedNanos = cluster.network.nowNanos() - since;
+            Set<String> detectors = detectedBy.computeIfAbsent(node, first -> new TreeSet<>());
+            if (detectors.isEmpty()) {
+                measurements.firstDetection().add(elapsedNanos);
             }
-            finders.add(at.name);
-            long healthy = finders.stream().filter(name -> !sick.contains(name)).count();
-            if (healthy == NODES - sick.size() && !sick.contains(at.name)) {
-                outcome.full().add(taken);
+            detectors.add(observer.name);
+            long healthy = detectors.stream()
+                    .filter(name -> !faultyNodes.contains(name))
+                    .count();
+            if (healthy == NODES - faultyNodes.size() && !faultyNodes.contains(observer.name)) {
+                measurements.fullDissemination().add(elapsedNanos);
             }
         }
 
-        private Outcome figures() {
-            double nodeSeconds = NODES * (END / (double) SwimCluster.SECOND);
+        private Measurements collectCounts() {
+            double nodeSeconds = NODES * (END_NANOS / (double) SwimCluster.SECOND);
             long packets = cluster.nodes().stream()
                     .mapToLong(node -> node.packetsSent + node.exchangePacketsSent)
                     .sum();
             long bytes = cluster.nodes().stream()
                     .mapToLong(node -> node.bytesSent + node.exchangeBytesSent)
                     .sum();
-            long atHealthy = cluster.invariants.falseAlarms.stream()
-                    .filter(name -> !sick.contains(name))
+            long atHealthy = cluster.invariants.falsePositives.stream()
+                    .filter(name -> !faultyNodes.contains(name))
                     .count();
-            Map<String, Double> figures = outcome.figures();
-            figures.put("runs", 1.0);
-            figures.put("blocks", (double) blocks);
-            figures.put("node-seconds", nodeSeconds);
-            figures.put("packets", (double) packets);
-            figures.put("bytes", (double) bytes);
-            figures.put("false-alarms", (double) cluster.invariants.falseAlarms.size());
-            figures.put("false-alarms-at-healthy", (double) atHealthy);
-            return outcome;
+            Map<String, Double> counts = measurements.counts();
+            counts.put("runs", 1.0);
+            counts.put("blocks", (double) blocks);
+            counts.put("node-seconds", nodeSeconds);
+            counts.put("packets", (double) packets);
+            counts.put("bytes", (double) bytes);
+            counts.put("false-alarms", (double) cluster.invariants.falsePositives.size());
+            counts.put("false-alarms-at-healthy", (double) atHealthy);
+            return measurements;
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.simulation.membership;
 
-import dev.muster.simulation.Cut;
+import dev.muster.simulation.NetworkCut;
 import java.util.List;
 
 /**
@@ -9,56 +9,58 @@ import java.util.List;
  */
 final class OneWayExperiment {
     private static final List<Integer> SIZES = List.of(3, 5, 8);
-    private static final long CUT = 60 * SwimCluster.SECOND;
+    private static final long CUT_NANOS = 60 * SwimCluster.SECOND;
 
     private OneWayExperiment() {}
 
-    static Figures run(SimOptions options) {
-        Figures figures = new Figures();
+    static ExperimentReport run(SimOptions options) {
+        ExperimentReport report = new ExperimentReport();
         for (int size : SIZES) {
-            Tally tally = new Tally();
+            CutTotals totals = new CutTotals();
             for (int from = 0; from < size; from++) {
                 for (int to = 0; to < size; to++) {
                     if (from != to) {
-                        tally.add(cut(options.firstSeed(), size, from, to, false));
+                        totals.add(runWithCutLink(options.firstSeed(), size, from, to, false));
                     }
                     if (from < to) {
-                        tally.add(cut(options.firstSeed(), size, from, to, true));
+                        totals.add(runWithCutLink(options.firstSeed(), size, from, to, true));
                     }
                 }
             }
-            figures.add("oneway." + size + ".cuts", tally.cuts);
-            figures.atMost("oneway." + size + ".declared-unreachable", (double) tally.alarms, 0);
-            figures.atMost("oneway." + size + ".links-not-reported", tally.cuts - tally.reported, 0);
+            report.print("oneway." + size + ".cuts", totals.cuts);
+            report.printAndRequireAtMost("oneway." + size + ".declared-unreachable", (double) totals.falsePositives, 0);
+            report.printAndRequireAtMost("oneway." + size + ".links-not-reported", totals.cuts - totals.reported, 0);
         }
-        return figures;
+        return report;
     }
 
-    private record Outcome(long alarms, boolean isReported) {}
+    private record CutResult(long falsePositives, boolean isReported) {}
 
-    private static final class Tally {
+    private static final class CutTotals {
         int cuts;
         int reported;
-        long alarms;
+        long falsePositives;
 
-        void add(Outcome outcome) {
+        void add(CutResult result) {
             cuts++;
-            reported += outcome.isReported() ? 1 : 0;
-            alarms += outcome.alarms();
+            reported += result.isReported() ? 1 : 0;
+            falsePositives += result.falsePositives();
         }
     }
 
-    private static Outcome cut(long seed, int size, int from, int to, boolean bothWays) {
-        SwimCluster cluster = SwimCluster.formed(seed + from * 100L + to, size, Variant.MUSTER);
-        String one = SwimCluster.nameOf(from);
-        String other = SwimCluster.nameOf(to);
+    private static CutResult runWithCutLink(long seed, int size, int from, int to, boolean bothWays) {
+        SwimCluster cluster = SwimCluster.createFormed(seed + from * 100L + to, size, SwimVariant.MUSTER);
+        String fromHost = SwimCluster.hostName(from);
+        String toHost = SwimCluster.hostName(to);
         cluster.network.runUntil(5 * SwimCluster.SECOND);
-        Cut cut = bothWays ? cluster.network.partition(List.of(one), List.of(other)) : cluster.network.cut(one, other);
-        cluster.network.runFor(CUT);
+        NetworkCut cut = bothWays
+                ? cluster.network.partition(List.of(fromHost), List.of(toHost))
+                : cluster.network.cut(fromHost, toHost);
+        cluster.network.runFor(CUT_NANOS);
         cluster.network.heal(cut);
         cluster.network.runFor(10 * SwimCluster.SECOND);
-        boolean isReported = cluster.invariants.linksReported.contains(List.of(one, other))
-                || cluster.invariants.linksReported.contains(List.of(other, one));
-        return new Outcome(cluster.invariants.falseAlarms.size(), isReported);
+        boolean isReported = cluster.invariants.linksReported.contains(List.of(fromHost, toHost))
+                || cluster.invariants.linksReported.contains(List.of(toHost, fromHost));
+        return new CutResult(cluster.invariants.falsePositives.size(), isReported);
     }
 }

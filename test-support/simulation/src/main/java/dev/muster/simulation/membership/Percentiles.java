@@ -6,26 +6,26 @@ import java.util.Locale;
 
 /** Durations, and the three numbers that are told of them. */
 final class Percentiles {
-    private final List<Long> nanos = new ArrayList<>();
+    private final List<Long> samplesNanos = new ArrayList<>();
 
     void add(long sampleNanos) {
-        nanos.add(sampleNanos);
+        samplesNanos.add(sampleNanos);
     }
 
     void addAll(Percentiles other) {
-        nanos.addAll(other.nanos);
+        samplesNanos.addAll(other.samplesNanos);
     }
 
     int count() {
-        return nanos.size();
+        return samplesNanos.size();
     }
 
     /** The nearest-rank percentile in seconds; NaN without samples. */
-    double seconds(double percent) {
-        if (nanos.isEmpty()) {
+    double percentileSeconds(double percent) {
+        if (samplesNanos.isEmpty()) {
             return Double.NaN;
         }
-        List<Long> sorted = nanos.stream().sorted().toList();
+        List<Long> sorted = samplesNanos.stream().sorted().toList();
         int rank = (int) Math.ceil(percent / 100 * sorted.size());
         return sorted.get(Math.max(0, rank - 1)) / 1e9;
     }
@@ -33,6 +33,11 @@ final class Percentiles {
     @Override
     public String toString() {
         return String.format(
-                Locale.ROOT, "%.2f / %.2f / %.2f s (%d)", seconds(50), seconds(99), seconds(99.9), count());
+                Locale.ROOT,
+                "%.2f / %.2f / %.2f s (%d)",
+                percentileSeconds(50),
+                percentileSeconds(99),
+                percentileSeconds(99.9),
+                count());
     }
 }

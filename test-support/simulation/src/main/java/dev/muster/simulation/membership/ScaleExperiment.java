@@ -10,91 +10,97 @@ import java.util.List;
  */
 final class ScaleExperiment {
     private static final List<Integer> SIZES = List.of(10, 100, 1_000, 10_000);
-    private static final long SETTLED = 10 * SwimCluster.SECOND;
-    private static final long QUIET = 60 * SwimCluster.SECOND;
-    private static final long PATIENCE = 120 * SwimCluster.SECOND;
-    private static final double FLAT = 0.2;
+    private static final long WARMUP_NANOS = 10 * SwimCluster.SECOND;
+    private static final long MEASUREMENT_NANOS = 60 * SwimCluster.SECOND;
+    private static final long DETECTION_TIMEOUT_NANOS = 120 * SwimCluster.SECOND;
+    private static final double LOAD_TOLERANCE = 0.2;
 
     private ScaleExperiment() {}
 
-    static Figures run(SimOptions options) {
-        int most = options.nodes() == 0 ? 10_000 : options.nodes();
-        Figures figures = new Figures();
-        figures.require(most >= SIZES.get(0), "--nodes must be at least " + SIZES.get(0) + " for scale, was " + most);
-        Load smallest = null;
+    static ExperimentReport run(SimOptions options) {
+        int maxNodes = options.nodes() == 0 ? 10_000 : options.nodes();
+        ExperimentReport report = new ExperimentReport();
+        report.require(
+                maxNodes >= SIZES.get(0), "--nodes must be at least " + SIZES.get(0) + " for scale, was " + maxNodes);
+        NodeLoad smallest = null;
         for (int size : SIZES) {
-            if (size <= most) {
-                Load load = new Run(options.firstSeed(), size).load(figures);
-                smallest = smallest == null ? load : smallest;
+            if (size <= maxNodes) {
+                NodeLoad nodeLoad = new ScaleRun(options.firstSeed(), size).measure(report);
+                smallest = smallest == null ? nodeLoad : smallest;
                 String name = "scale." + size;
-                figures.near(name + ".packets-per-node-second", load.packets, smallest.packets, FLAT);
-                figures.near(name + ".bytes-per-node-second", load.bytes, smallest.bytes, FLAT);
+                report.printAndRequireNear(
+                        name + ".packets-per-node-second", nodeLoad.packets, smallest.packets, LOAD_TOLERANCE);
+                report.printAndRequireNear(
+                        name + ".bytes-per-node-second", nodeLoad.bytes, smallest.bytes, LOAD_TOLERANCE);
             }
         }
-        return figures;
+        return report;
     }
 
-    private record Load(double packets, double bytes) {}
+    private record NodeLoad(double packets, double bytes) {}
 
-    private static final class Run {
+    private static final class ScaleRun {
         private final SwimCluster cluster;
         private final int size;
         private final NodeId victim;
-        private long firstNanos;
-        private long lastNanos;
-        private int knowing;
+        private long firstDetectionNanos;
+        private long lastDetectionNanos;
+        private int informedNodes;
 
-        Run(long seed, int size) {
+        ScaleRun(long seed, int size) {
             this.size = size;
-            this.cluster = SwimCluster.formed(seed, size, Variant.MUSTER);
-            this.victim = cluster.node(SwimCluster.nameOf(size / 2)).id;
-            cluster.observe((at, before, after) -> {
-                boolean isNews =
-                        before.map(held -> held.status() != Status.UNREACHABLE).orElse(true);
-                if (after.node().equals(victim) && after.status() == Status.UNREACHABLE && isNews) {
-                    learned();
+            this.cluster = SwimCluster.createFormed(seed, size, SwimVariant.MUSTER);
+            this.victim = cluster.node(SwimCluster.hostName(size / 2)).id;
+            cluster.addObserver((observer, before, after) -> {
+                boolean isNew = before.map(previous -> previous.status() != Status.UNREACHABLE)
+                        .orElse(true);
+                if (after.node().equals(victim) && after.status() == Status.UNREACHABLE && isNew) {
+                    onCrashDetected();
                 }
             });
         }
 
-        private void learned() {
-            firstNanos = firstNanos == 0 ? cluster.network.nowNanos() : firstNanos;
-            lastNanos = cluster.network.nowNanos();
-            knowing++;
+        private void onCrashDetected() {
+            firstDetectionNanos = firstDetectionNanos == 0 ? cluster.network.nowNanos() : firstDetectionNanos;
+            lastDetectionNanos = cluster.network.nowNanos();
+            informedNodes++;
         }
 
-        Load load(Figures figures) {
-            cluster.network.runUntil(SETTLED);
-            long packets = packets();
-            long bytes = bytes();
-            long exchanged = exchanged();
-            cluster.network.runFor(QUIET);
-            double nodeSeconds = (double) size * QUIET / SwimCluster.SECOND;
-            Load load = new Load((packets() - packets) / nodeSeconds, (bytes() - bytes) / nodeSeconds);
-            figures.add("scale." + size + ".exchange-bytes-per-node-second", (exchanged() - exchanged) / nodeSeconds);
-            crash(figures);
-            return load;
+        NodeLoad measure(ExperimentReport report) {
+            cluster.network.runUntil(WARMUP_NANOS);
+            long packets = totalPackets();
+            long bytes = totalBytes();
+            long exchanged = totalAntiEntropyBytes();
+            cluster.network.runFor(MEASUREMENT_NANOS);
+            double nodeSeconds = (double) size * MEASUREMENT_NANOS / SwimCluster.SECOND;
+            NodeLoad nodeLoad =
+                    new NodeLoad((totalPackets() - packets) / nodeSeconds, (totalBytes() - bytes) / nodeSeconds);
+            report.print(
+                    "scale." + size + ".exchange-bytes-per-node-second",
+                    (totalAntiEntropyBytes() - exchanged) / nodeSeconds);
+            measureCrashDetection(report);
+            return nodeLoad;
         }
 
-        private void crash(Figures figures) {
+        private void measureCrashDetection(ExperimentReport report) {
             long crashNanos = cluster.network.nowNanos();
-            long packets = packets();
+            long packets = totalPackets();
             cluster.crash(victim.host());
-            while (knowing < size - 1 && cluster.network.nowNanos() < crashNanos + PATIENCE) {
+            while (informedNodes < size - 1 && cluster.network.nowNanos() < crashNanos + DETECTION_TIMEOUT_NANOS) {
                 cluster.network.runFor(100 * SwimCluster.MILLISECOND);
             }
             String name = "scale." + size;
             double elapsed = (cluster.network.nowNanos() - crashNanos) / (double) SwimCluster.SECOND;
-            figures.add(name + ".first-detection-seconds", (firstNanos - crashNanos) / 1e9);
-            figures.add(name + ".dissemination-seconds", (lastNanos - firstNanos) / 1e9);
-            figures.add(
+            report.print(name + ".first-detection-seconds", (firstDetectionNanos - crashNanos) / 1e9);
+            report.print(name + ".dissemination-seconds", (lastDetectionNanos - firstDetectionNanos) / 1e9);
+            report.print(
                     name + ".dissemination-gossip-ticks-per-log2-n",
-                    (lastNanos - firstNanos) / 2e8 / (Math.log(size) / Math.log(2)));
-            figures.add(name + ".packets-per-node-second-with-a-crash", (packets() - packets) / (elapsed * size));
-            figures.require(knowing == size - 1, name + ": only " + knowing + " nodes learned of the crash");
-            figures.require(
-                    lastNanos - firstNanos <= disseminationBoundNanos(),
-                    name + ": the news must reach all within 2 (log4 n + 2) gossip ticks");
+                    (lastDetectionNanos - firstDetectionNanos) / 2e8 / (Math.log(size) / Math.log(2)));
+            report.print(name + ".packets-per-node-second-with-a-crash", (totalPackets() - packets) / (elapsed * size));
+            report.require(informedNodes == size - 1, name + ": only " + informedNodes + " nodes learned of the crash");
+            report.require(
+                    lastDetectionNanos - firstDetectionNanos <= disseminationBoundNanos(),
+                    name + ": the update must reach all nodes within 2 (log4 n + 2) gossip ticks");
         }
 
         /** Gossip to three others a tick multiplies those who know by up to four; twice that, and two ticks more. */
@@ -102,15 +108,15 @@ final class ScaleExperiment {
             return (long) (2 * (Math.log(size) / Math.log(4) + 2) * 200 * SwimCluster.MILLISECOND);
         }
 
-        private long packets() {
+        private long totalPackets() {
             return cluster.nodes().stream().mapToLong(node -> node.packetsSent).sum();
         }
 
-        private long bytes() {
+        private long totalBytes() {
             return cluster.nodes().stream().mapToLong(node -> node.bytesSent).sum();
         }
 
-        private long exchanged() {
+        private long totalAntiEntropyBytes() {
             return cluster.nodes().stream()
                     .mapToLong(node -> node.exchangeBytesSent)
                     .sum();

@@ -12,26 +12,27 @@ import java.util.stream.LongStream;
 final class SickNodeExperiment {
     private static final int SEEDS = 100;
     private static final int NODES = 20;
-    private static final Duration SICKNESS = Duration.ofMinutes(2);
+    private static final Duration SICK_DURATION = Duration.ofMinutes(2);
 
     private SickNodeExperiment() {}
 
-    static Figures run(SimOptions options) {
-        List<DowningSimulation.Sickness> runs = LongStream.range(0, options.seedsOr(SEEDS))
+    static ExperimentReport run(SimOptions options) {
+        List<DowningSimulation.SickNodeResult> runs = LongStream.range(0, options.seedsOr(SEEDS))
                 .parallel()
-                .mapToObj(offset -> DowningSimulation.sick(options.firstSeed() + offset, NODES, SICKNESS))
+                .mapToObj(
+                        offset -> DowningSimulation.runWithSickNode(options.firstSeed() + offset, NODES, SICK_DURATION))
                 .toList();
-        Figures figures = new Figures();
+        ExperimentReport report = new ExperimentReport();
         int healthyRemoved = 0;
         int removed = 0;
-        for (DowningSimulation.Sickness run : runs) {
+        for (DowningSimulation.SickNodeResult run : runs) {
             healthyRemoved += run.healthyRemoved();
-            removed += run.isRemoved() ? 1 : 0;
-            run.broken().ifPresent(what -> figures.require(false, "seed " + run.seed() + ": " + what));
+            removed += run.isSickNodeRemoved() ? 1 : 0;
+            run.violation().ifPresent(violation -> report.require(false, "seed " + run.seed() + ": " + violation));
         }
-        return figures.add("sick.runs", runs.size())
-                .add("sick.removed", removed)
-                .add("sick.recovered", runs.size() - removed)
-                .atMost("sick.healthy-removed", healthyRemoved, 0);
+        return report.print("sick.runs", runs.size())
+                .print("sick.removed", removed)
+                .print("sick.recovered", runs.size() - removed)
+                .printAndRequireAtMost("sick.healthy-removed", healthyRemoved, 0);
     }
 }

@@ -3,8 +3,8 @@ package dev.muster.simulation.membership;
 import com.sun.management.OperatingSystemMXBean;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.Shrinking;
-import dev.muster.simulation.Marks;
-import dev.muster.simulation.Staging;
+import dev.muster.simulation.CoverageCounters;
+import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.downing.DowningSimulation;
 import dev.muster.simulation.formation.FormationSimulation;
 import java.io.PrintStream;
@@ -21,9 +21,9 @@ import java.util.stream.LongStream;
  */
 public final class Sim {
     private static final PrintStream OUT = System.out;
-    private static final int MOST_SHRINKING_TRIES = 200;
-    private static final int USUAL_MINUTES = 2;
-    private static final int USUAL_SEEDS = 100;
+    private static final int MAX_SHRINK_ATTEMPTS = 200;
+    private static final int DEFAULT_MINUTES = 2;
+    private static final int DEFAULT_SEEDS = 100;
 
     private Sim() {}
 
@@ -36,41 +36,43 @@ public final class Sim {
         SimOptions options;
         try {
             options = SimOptions.parse(args);
-            requireSuited(options);
-        } catch (IllegalArgumentException wrong) {
-            System.err.println("muster sim: " + wrong.getMessage());
+            validateFaultPlan(options);
+        } catch (IllegalArgumentException invalid) {
+            System.err.println("muster sim: " + invalid.getMessage());
             System.err.print(SimOptions.USAGE);
             return 2;
         }
-        int code;
+        int exitCode;
         try {
-            code = run(options);
-        } catch (BrokenInvariant broken) {
-            OUT.println("BROKEN " + broken.getMessage() + "\nagain: ./muster sim " + String.join(" ", args));
-            code = 1;
+            exitCode = run(options);
+        } catch (InvariantViolationException violation) {
+            OUT.println("BROKEN " + violation.getMessage() + "\nreplay with: ./muster sim " + String.join(" ", args));
+            exitCode = 1;
         }
         OUT.printf(Locale.ROOT, "cpu-seconds %.1f%n", cpuSeconds());
-        return code;
+        return exitCode;
     }
 
     /** The given plan, before anything runs: every seed must have all the nodes that it names, and be able to do it. */
-    static void requireSuited(SimOptions options) {
+    static void validateFaultPlan(SimOptions options) {
         if (options.faults().isEmpty()) {
             return;
         }
-        FaultPlan plan = Staging.requirePossible(options.faults().get());
+        FaultPlan plan = FaultPlanExecutor.requireSupported(options.faults().get());
         boolean isFormation = options.subject().equals("formation");
-        long end = options.firstSeed() + options.seedsOr(isFormation ? FormationExperiment.SEEDS : USUAL_SEEDS);
+        long end =
+                options.firstSeed() + options.seedsOr(isFormation ? FormationExperiment.DEFAULT_SEEDS : DEFAULT_SEEDS);
         for (long seed = options.firstSeed(); seed < end; seed++) {
             try {
                 plan.requireNames(
                         isFormation
-                                ? FormationSimulation.namesOf(seed, options.nodes())
-                                : RandomRun.namesOf(seed, options.nodes()));
-            } catch (IllegalArgumentException stranger) {
+                                ? FormationSimulation.nodeNames(seed, options.nodes())
+                                : RandomSwimRun.nodeNames(seed, options.nodes()));
+            } catch (IllegalArgumentException unknownNode) {
                 throw new IllegalArgumentException(
-                        "seed " + seed + " cannot run " + stranger.getMessage() + "; --nodes N says how many",
-                        stranger);
+                        "seed " + seed + " cannot run " + unknownNode.getMessage()
+                                + "; set the number of nodes with --nodes N",
+                        unknownNode);
             }
         }
     }
@@ -82,87 +84,89 @@ public final class Sim {
 
     private static int run(SimOptions options) {
         if (options.experiment().isPresent()) {
-            return printed(options.experiment().get().run(options));
+            return printFailuresAndGetExitCode(options.experiment().get().run(options));
         }
         return switch (options.subject()) {
-            case "formation" -> printed(FormationExperiment.run(options, options.faults()));
-            case "downing" -> downing(options);
-            default -> membership(options, options.faults());
+            case "formation" -> printFailuresAndGetExitCode(FormationExperiment.run(options, options.faults()));
+            case "downing" -> runDowning(options);
+            default -> runMembership(options, options.faults());
         };
     }
 
-    private static int downing(SimOptions options) {
-        Figures figures = new Figures();
-        Marks marks = DowningSimulation.marks();
-        int seeds = options.seedsOr(USUAL_SEEDS);
+    private static int runDowning(SimOptions options) {
+        ExperimentReport report = new ExperimentReport();
+        CoverageCounters coverage = DowningSimulation.newCoverageCounters();
+        int seeds = options.seedsOr(DEFAULT_SEEDS);
         LongStream.range(0, seeds)
                 .parallel()
                 .mapToObj(offset -> DowningSimulation.run(options.firstSeed() + offset))
                 .forEachOrdered(run -> {
-                    marks.addAll(run.marks());
-                    run.broken()
-                            .ifPresent(what -> figures.require(
+                    coverage.addAll(run.coverage());
+                    run.violation()
+                            .ifPresent(violation -> report.require(
                                     false,
-                                    "seed " + run.seed() + ": " + what
-                                            + "\nagain: ./muster sim downing --seeds 1 --seed " + run.seed()));
+                                    "seed " + run.seed() + ": " + violation
+                                            + "\nreplay with: ./muster sim downing --seeds 1 --seed " + run.seed()));
                 });
-        figures.add("downing.runs", seeds);
-        figures.add("downing.runs-broken", figures.missed().size());
-        for (String mark : DowningSimulation.NAMES) {
-            figures.add("downing." + mark, (double) marks.count(mark));
+        report.print("downing.runs", seeds);
+        report.print("downing.runs-broken", report.failures().size());
+        for (String eventName : DowningSimulation.COVERAGE_EVENTS) {
+            report.print("downing." + eventName, (double) coverage.count(eventName));
         }
-        return printed(figures);
+        return printFailuresAndGetExitCode(report);
     }
 
-    private static int membership(SimOptions options, Optional<FaultPlan> plan) {
-        int minutes = options.minutes() == 0 ? USUAL_MINUTES : options.minutes();
-        Marks marks = Marks.of(SwimCluster.MARKS);
-        List<RandomRun.Result> results = LongStream.range(0, options.seedsOr(USUAL_SEEDS))
+    private static int runMembership(SimOptions options, Optional<FaultPlan> plan) {
+        int minutes = options.minutes() == 0 ? DEFAULT_MINUTES : options.minutes();
+        CoverageCounters coverage = CoverageCounters.of(SwimCluster.COVERAGE_EVENTS);
+        List<RandomSwimRun.Result> results = LongStream.range(0, options.seedsOr(DEFAULT_SEEDS))
                 .parallel()
-                .mapToObj(offset -> RandomRun.run(options.firstSeed() + offset, options.nodes(), minutes, plan))
+                .mapToObj(offset -> RandomSwimRun.run(options.firstSeed() + offset, options.nodes(), minutes, plan))
                 .toList();
-        Figures figures = new Figures();
+        ExperimentReport report = new ExperimentReport();
         Percentiles converged = new Percentiles();
         Percentiles detected = new Percentiles();
-        for (RandomRun.Result result : results) {
-            marks.addAll(result.marks());
-            if (result.convergedNanos() > 0) {
-                converged.add(result.convergedNanos());
+        for (RandomSwimRun.Result result : results) {
+            coverage.addAll(result.coverage());
+            if (result.convergenceNanos() > 0) {
+                converged.add(result.convergenceNanos());
             }
-            if (result.detectedNanos() > 0) {
-                detected.add(result.detectedNanos());
+            if (result.detectionNanos() > 0) {
+                detected.add(result.detectionNanos());
             }
-            result.violation().ifPresent(what -> broken(options, result, what, figures));
+            result.violation().ifPresent(violation -> reportViolation(options, result, violation, report));
         }
-        figures.add("membership.runs", results.size());
+        report.print("membership.runs", results.size());
         double nodeHours =
-                results.stream().mapToDouble(RandomRun.Result::nodeHours).sum();
-        figures.add("membership.node-hours", nodeHours);
-        figures.add("membership.node-hours-per-cpu-minute", nodeHours / cpuSeconds() * 60);
-        figures.add("membership.events", (double)
-                results.stream().mapToLong(RandomRun.Result::events).sum());
-        figures.add("membership.converged-seconds.runs-that-had-to", converged.count());
-        figures.add("membership.converged-seconds.median", converged.seconds(50));
-        figures.add("membership.converged-seconds.p99", converged.seconds(99));
-        figures.add("membership.detected-seconds.median", detected.seconds(50));
-        figures.add("membership.detected-seconds.p99", detected.seconds(99));
-        for (String mark : SwimCluster.MARKS) {
-            figures.add("membership.runs-with." + mark, (double) marks.count(mark));
+                results.stream().mapToDouble(RandomSwimRun.Result::nodeHours).sum();
+        report.print("membership.node-hours", nodeHours);
+        report.print("membership.node-hours-per-cpu-minute", nodeHours / cpuSeconds() * 60);
+        report.print("membership.events", (double)
+                results.stream().mapToLong(RandomSwimRun.Result::events).sum());
+        report.print("membership.converged-seconds.runs-that-had-to", converged.count());
+        report.print("membership.converged-seconds.median", converged.percentileSeconds(50));
+        report.print("membership.converged-seconds.p99", converged.percentileSeconds(99));
+        report.print("membership.detected-seconds.median", detected.percentileSeconds(50));
+        report.print("membership.detected-seconds.p99", detected.percentileSeconds(99));
+        for (String eventName : SwimCluster.COVERAGE_EVENTS) {
+            report.print("membership.runs-with." + eventName, (double) coverage.count(eventName));
         }
-        return printed(figures);
+        return printFailuresAndGetExitCode(report);
     }
 
-    private static void broken(SimOptions options, RandomRun.Result result, String what, Figures figures) {
-        Shrinking.Result smallest = RandomRun.shrink(result, MOST_SHRINKING_TRIES);
-        figures.require(
+    private static void reportViolation(
+            SimOptions options, RandomSwimRun.Result result, String violation, ExperimentReport report) {
+        Shrinking.Result smallest = RandomSwimRun.shrink(result, MAX_SHRINK_ATTEMPTS);
+        report.require(
                 false,
-                "seed " + result.seed() + ": " + what + "\nagain: ./muster sim membership --seeds 1 --seed "
-                        + result.seed() + options.rest() + "\nor with this plan in a file, given as --plan FILE:\n"
+                "seed " + result.seed() + ": " + violation + "\nreplay with: ./muster sim membership --seeds 1 --seed "
+                        + result.seed() + options.replayArguments()
+                        + "\nor save this reduced plan to a file and pass it with --plan FILE:\n"
                         + smallest.plan().print());
     }
 
-    private static int printed(Figures figures) {
-        figures.missed().forEach(missed -> OUT.println("BROKEN " + missed));
-        return figures.missed().isEmpty() ? 0 : 1;
+    private static int printFailuresAndGetExitCode(ExperimentReport report) {
+        report.failures().forEach(failure -> OUT.println("BROKEN " + failure));
+        return report.failures().isEmpty() ? 0 : 1;
     }
 }

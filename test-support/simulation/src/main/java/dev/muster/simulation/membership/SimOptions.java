@@ -1,7 +1,7 @@
 package dev.muster.simulation.membership;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.machine.Arguments;
+import dev.muster.faults.machine.CommandLineParser;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -48,8 +48,7 @@ final class SimOptions {
             try {
                 return new PlanFile(file, FaultPlan.parse(Files.readString(Path.of(file))));
             } catch (CharacterCodingException notText) {
-                throw new IllegalArgumentException(
-                        "--plan must be text in UTF-8, so save the file as such, was " + file, notText);
+                throw new IllegalArgumentException("--plan must be a text file encoded in UTF-8, was " + file, notText);
             } catch (IOException unreadable) {
                 throw new IllegalArgumentException("--plan must be a file that can be read, was " + file, unreadable);
             }
@@ -64,14 +63,14 @@ final class SimOptions {
      * @throws IllegalArgumentException if they are wrong; says how
      */
     static SimOptions parse(String... args) {
-        SimOptions options = Arguments.read(new SimOptions(), args);
+        SimOptions options = CommandLineParser.parse(new SimOptions(), args);
         if (!List.of("membership", "formation", "downing").contains(options.subject)) {
-            throw new IllegalArgumentException("say what to simulate: membership, formation or downing");
+            throw new IllegalArgumentException("specify what to simulate: membership, formation or downing");
         }
-        options.experiment.ifPresent(name -> Experiment.named(options.subject, name));
-        if (options.subject.equals("downing") && !options.rest().isEmpty()) {
+        options.experiment.ifPresent(name -> Experiment.byName(options.subject, name));
+        if (options.subject.equals("downing") && !options.replayArguments().isEmpty()) {
             throw new IllegalArgumentException(
-                    "downing knows --seeds, --seed and --experiment only, not" + options.rest());
+                    "downing supports only --seeds, --seed and --experiment, not" + options.replayArguments());
         }
         return options;
     }
@@ -83,22 +82,22 @@ final class SimOptions {
 
     @Option(names = "--nodes")
     void setNodes(String value) {
-        nodes = whole("--nodes", value, 2, 10_000);
+        nodes = parseIntInRange("--nodes", value, 2, 10_000);
     }
 
     @Option(names = "--seeds")
     void setSeeds(String value) {
-        seeds = whole("--seeds", value, 1, 1_000_000);
+        seeds = parseIntInRange("--seeds", value, 1, 1_000_000);
     }
 
     @Option(names = "--seed")
     void setFirstSeed(String value) {
-        firstSeed = whole("--seed", value, 0, Integer.MAX_VALUE);
+        firstSeed = parseIntInRange("--seed", value, 0, Integer.MAX_VALUE);
     }
 
     @Option(names = "--minutes")
     void setMinutes(String value) {
-        minutes = whole("--minutes", value, 1, 10_000);
+        minutes = parseIntInRange("--minutes", value, 1, 10_000);
     }
 
     String subject() {
@@ -121,12 +120,12 @@ final class SimOptions {
 
     /** What to find out, instead of random runs. */
     Optional<Experiment> experiment() {
-        return experiment.map(name -> Experiment.named(subject, name));
+        return experiment.map(name -> Experiment.byName(subject, name));
     }
 
-    /** How many seeds, or {@code usual} when nothing was said. */
-    int seedsOr(int usual) {
-        return seeds == 0 ? usual : seeds;
+    /** How many seeds, or {@code defaultSeeds} when nothing was said. */
+    int seedsOr(int defaultSeeds) {
+        return seeds == 0 ? defaultSeeds : seeds;
     }
 
     /** The faults that were given. */
@@ -135,22 +134,22 @@ final class SimOptions {
     }
 
     /** The options beside the seeds, as they were given, for the line that runs a seed again. */
-    String rest() {
+    String replayArguments() {
         return (nodes == 0 ? "" : " --nodes " + nodes)
                 + (minutes == 0 ? "" : " --minutes " + minutes)
                 + plan.map(given -> " --plan " + given.file()).orElse("");
     }
 
-    private static int whole(String option, String value, int least, int most) {
+    private static int parseIntInRange(String option, String value, int min, int max) {
         try {
             int number = Integer.parseInt(value);
-            if (number >= least && number <= most) {
+            if (number >= min && number <= max) {
                 return number;
             }
         } catch (NumberFormatException notANumber) {
             // said below, as for a number out of range
         }
         throw new IllegalArgumentException(
-                option + " must be a whole number between " + least + " and " + most + ", was " + value);
+                option + " must be a whole number between " + min + " and " + max + ", was " + value);
     }
 }

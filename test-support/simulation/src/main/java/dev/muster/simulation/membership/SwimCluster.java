@@ -4,15 +4,15 @@ import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Counter;
-import dev.muster.membership.swim.Fact;
-import dev.muster.membership.swim.Message;
-import dev.muster.membership.swim.Message.Packet;
+import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.PacketCodec;
-import dev.muster.membership.swim.Rule;
 import dev.muster.membership.swim.Swim;
+import dev.muster.membership.swim.SwimCounter;
+import dev.muster.membership.swim.SwimMessage;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimRule;
 import dev.muster.membership.swim.SwimSettings;
-import dev.muster.simulation.Marks;
+import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.VirtualNetwork;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ final class SwimCluster {
     static final long SECOND = 1_000 * MILLISECOND;
 
     /** Coverage marks: a suite of random runs that never hits one of them tests less than it seems to. */
-    static final String[] MARKS = {
+    static final String[] COVERAGE_EVENTS = {
         "refuted",
         "indirect-ack",
         "void-probe",
@@ -50,90 +50,97 @@ final class SwimCluster {
     };
 
     final VirtualNetwork<byte[]> network;
-    final Invariants invariants;
+    final SwimInvariants invariants;
     private final SwimSettings settings;
-    private final Set<Rule> rules;
+    private final Set<SwimRule> rules;
     private final PacketCodec codec = new PacketCodec("simulation");
     private final Map<String, SwimNode> nodes = new TreeMap<>();
-    private final Map<NodeId, SwimNode> runs = new HashMap<>();
-    private final List<Observer> observers = new ArrayList<>();
+    private final Map<NodeId, SwimNode> nodesById = new HashMap<>();
+    private final List<MemberStateObserver> observers = new ArrayList<>();
     private final SplittableRandom uids;
     private final SplittableRandom skews;
-    private long births;
+    private long startCount;
     /** How far apart the wall clocks of two runs may be. */
-    long mostSkewMillis;
+    long maxClockSkewMillis;
 
     /** Hears of each belief that changes anywhere. */
     @FunctionalInterface
-    interface Observer {
-        void changed(SwimNode at, Optional<Fact> before, Fact after);
+    interface MemberStateObserver {
+        void onMemberChanged(SwimNode observingNode, Optional<MemberState> before, MemberState after);
     }
 
-    SwimCluster(long seed, SwimSettings settings, Set<Rule> rules) {
+    SwimCluster(long seed, SwimSettings settings, Set<SwimRule> rules) {
         this.network = new VirtualNetwork<>(seed, bytes -> bytes.length + 28);
         this.settings = settings;
         this.rules = rules;
         this.uids = network.random("uids");
         this.skews = network.random("skews");
-        this.invariants = new Invariants(this);
+        this.invariants = new SwimInvariants(this);
         observers.add(invariants);
-        network.faults(localNetwork());
+        network.setFaults(localNetworkFaults());
     }
 
     /** A local network: 0.2 to 0.5 ms each way. */
-    static LinkFaults localNetwork() {
+    static LinkFaults localNetworkFaults() {
         return LinkFaults.quiet().withDelay(Delay.between(200_000, 500_000));
     }
 
     /** A cluster of {@code count} nodes that all know each other since the beginning. */
-    static SwimCluster formed(long seed, int count, SwimSettings settings, Set<Rule> rules) {
+    static SwimCluster createFormed(long seed, int count, SwimSettings settings, Set<SwimRule> rules) {
         SwimCluster cluster = new SwimCluster(seed, settings, rules);
         for (int number = 0; number < count; number++) {
-            cluster.start(nameOf(number));
+            cluster.start(hostName(number));
         }
-        List<Fact> all = List.copyOf(cluster.nodes.values().stream()
-                .map(node -> node.swim.facts().get(0))
+        List<MemberState> all = List.copyOf(cluster.nodes.values().stream()
+                .map(node -> node.swim.memberStates().get(0))
                 .toList());
-        Packet welcome = new Packet(all.get(0).node(), 0, new Message.Facts(all, List.of()), List.of(all.get(0)));
+        Packet welcome =
+                new Packet(all.get(0).node(), 0, new SwimMessage.BucketStates(all, List.of()), List.of(all.get(0)));
         Packet toFirst = count == 1
                 ? welcome
-                : new Packet(all.get(1).node(), 0, new Message.Facts(all, List.of()), List.of(all.get(1)));
+                : new Packet(all.get(1).node(), 0, new SwimMessage.BucketStates(all, List.of()), List.of(all.get(1)));
         cluster.nodes
                 .values()
                 .forEach(node -> node.receive(node.id.equals(all.get(0).node()) ? toFirst : welcome));
         return cluster;
     }
 
-    static SwimCluster formed(long seed, int count, Variant variant) {
-        return formed(seed, count, variant.settings(), variant.rules());
+    static SwimCluster createFormed(long seed, int count, SwimVariant variant) {
+        return createFormed(seed, count, variant.settings(), variant.rules());
     }
 
-    static String nameOf(int number) {
+    static String hostName(int number) {
         return "n" + number;
     }
 
-    void observe(Observer observer) {
-        observers.add(observer);
+    void addObserver(MemberStateObserver memberStateObserver) {
+        observers.add(memberStateObserver);
     }
 
     /** Starts a node, or a new run of it at the same address. */
     SwimNode start(String name) {
         long uid = uids.nextLong() | 1;
         NodeId id = new NodeId(name, PORT, uid);
-        long birth =
-                1_700_000_000_000L + network.nowNanos() / MILLISECOND + births++ - skews.nextLong(mostSkewMillis + 1);
+        long startTimeMillis = 1_700_000_000_000L
+                + network.nowNanos() / MILLISECOND
+                + startCount++
+                - skews.nextLong(maxClockSkewMillis + 1);
         SwimNode previous = nodes.get(name);
-        int life = previous == null ? 1 : previous.life + 1;
-        Swim swim = Swim.keeping(
-                rules, Fact.alive(id, birth), settings, network.random(name + " life " + life), network.nowNanos());
-        SwimNode node = new SwimNode(this, name, life, id, swim);
+        int startNumber = previous == null ? 1 : previous.startNumber + 1;
+        Swim swim = Swim.withRules(
+                rules,
+                MemberState.alive(id, startTimeMillis),
+                settings,
+                network.random(name + " life " + startNumber),
+                network.nowNanos());
+        SwimNode node = new SwimNode(this, name, startNumber, id, swim);
         if (previous != null) {
             previous.isRunning = false;
         }
         nodes.put(name, node);
-        runs.put(id, node);
+        nodesById.put(id, node);
         network.start(name, (from, bytes) -> node.receive(codec.decode(bytes)));
-        node.arm();
+        node.scheduleNextTick();
         return node;
     }
 
@@ -146,7 +153,7 @@ final class SwimCluster {
     /** Lets {@code name} look for the nodes called {@code contacts}. */
     void join(String name, List<String> contacts) {
         SwimNode node = node(name);
-        node.carryOut(node.swim.seek(
+        node.execute(node.swim.setContactPoints(
                 network.nowNanos(),
                 contacts.stream()
                         .map(contact -> new ContactPoint(contact, PORT))
@@ -156,7 +163,7 @@ final class SwimCluster {
     SwimNode node(String name) {
         SwimNode node = nodes.get(name);
         if (node == null) {
-            throw new IllegalArgumentException("name must be a node's, was " + name);
+            throw new IllegalArgumentException("name must be the host name of a node, was " + name);
         }
         return node;
     }
@@ -164,7 +171,7 @@ final class SwimCluster {
     /** The machine of a run, which may have ended. */
     @Nullable
     SwimNode find(NodeId id) {
-        return runs.get(id);
+        return nodesById.get(id);
     }
 
     /** All nodes in the order of their names, running or not. */
@@ -172,13 +179,13 @@ final class SwimCluster {
         return List.copyOf(nodes.values());
     }
 
-    List<SwimNode> running() {
+    List<SwimNode> runningNodes() {
         return nodes.values().stream().filter(node -> node.isRunning).toList();
     }
 
     /** How many runs there have been. */
-    int runs() {
-        return runs.size();
+    int startedNodeCount() {
+        return nodesById.size();
     }
 
     List<String> names() {
@@ -187,12 +194,13 @@ final class SwimCluster {
 
     /** Whether every running node believes exactly the running nodes to be alive. */
     boolean isConverged() {
-        List<NodeId> alive = running().stream().map(node -> node.id).sorted().toList();
-        return running().stream().allMatch(node -> node.believedAlive().equals(alive));
+        List<NodeId> alive =
+                runningNodes().stream().map(node -> node.id).sorted().toList();
+        return runningNodes().stream().allMatch(node -> node.aliveMembers().equals(alive));
     }
 
     /** Runs until {@link #isConverged}, looking every 100 ms; false when it is not within {@code limitNanos}. */
-    boolean converges(long limitNanos) {
+    boolean runUntilConverged(long limitNanos) {
         long deadline = network.nowNanos() + limitNanos;
         while (!isConverged()) {
             if (network.nowNanos() >= deadline) {
@@ -205,49 +213,49 @@ final class SwimCluster {
 
     void send(SwimNode from, NodeId to, Packet packet) {
         byte[] bytes = codec.encode(packet);
-        invariants.sent(from, to, packet, bytes.length);
+        invariants.onPacketSent(from, to, packet, bytes.length);
         network.send(from.name, to.host(), bytes);
     }
 
-    void changed(SwimNode at, Optional<Fact> before, Fact after) {
-        observers.forEach(observer -> observer.changed(at, before, after));
+    void onMemberChanged(SwimNode observingNode, Optional<MemberState> before, MemberState after) {
+        observers.forEach(memberStateObserver -> memberStateObserver.onMemberChanged(observingNode, before, after));
     }
 
-    long counted(Counter counter) {
+    long sumCounter(SwimCounter counter) {
         return nodes.values().stream()
                 .mapToLong(node -> node.swim.count(counter))
                 .sum();
     }
 
     /** Notes which rare things happened. */
-    void mark(Marks marks) {
-        hitIf(marks, "refuted", counted(Counter.REFUTATIONS));
-        hitIf(marks, "indirect-ack", counted(Counter.PROBES_ANSWERED_INDIRECTLY));
-        hitIf(marks, "void-probe", counted(Counter.PROBES_VOID));
-        hitIf(marks, "echo", counted(Counter.ECHOES));
-        hitIf(marks, "exchange", counted(Counter.EXCHANGES));
-        hitIf(marks, "witness", counted(Counter.WITNESSED));
-        hitIf(marks, "stale-fact", counted(Counter.STALE_FACTS));
-        hitIf(marks, "convicted", counted(Counter.CONVICTIONS));
-        hitIf(marks, "link-down", invariants.linksDown);
-        hitIf(marks, "isolated", invariants.isolations);
-        hitIf(marks, "confirmed", invariants.confirmations);
-        hitIf(marks, "replaced-run", invariants.replacements);
+    void recordCoverage(CoverageCounters coverage) {
+        incrementIfPositive(coverage, "refuted", sumCounter(SwimCounter.REFUTATIONS));
+        incrementIfPositive(coverage, "indirect-ack", sumCounter(SwimCounter.PROBES_ANSWERED_INDIRECTLY));
+        incrementIfPositive(coverage, "void-probe", sumCounter(SwimCounter.PROBES_VOID));
+        incrementIfPositive(coverage, "echo", sumCounter(SwimCounter.ECHOES));
+        incrementIfPositive(coverage, "exchange", sumCounter(SwimCounter.EXCHANGES));
+        incrementIfPositive(coverage, "witness", sumCounter(SwimCounter.WITNESSED));
+        incrementIfPositive(coverage, "stale-fact", sumCounter(SwimCounter.STALE_FACTS));
+        incrementIfPositive(coverage, "convicted", sumCounter(SwimCounter.CONVICTIONS));
+        incrementIfPositive(coverage, "link-down", invariants.linksDown);
+        incrementIfPositive(coverage, "isolated", invariants.isolations);
+        incrementIfPositive(coverage, "confirmed", invariants.confirmations);
+        incrementIfPositive(coverage, "replaced-run", invariants.replacements);
     }
 
-    private static void hitIf(Marks marks, String name, long count) {
+    private static void incrementIfPositive(CoverageCounters coverage, String name, long count) {
         if (count > 0) {
-            marks.hit(name);
+            coverage.increment(name);
         }
     }
 
     /** What each running node believes of every one, for a person. */
-    String views() {
+    String describeViews() {
         StringBuilder text = new StringBuilder();
-        for (SwimNode node : running()) {
+        for (SwimNode node : runningNodes()) {
             text.append('\n')
                     .append(node)
-                    .append(" at ")
+                    .append(" at incarnation ")
                     .append(node.swim.incarnation())
                     .append(':');
             for (SwimNode other : nodes()) {

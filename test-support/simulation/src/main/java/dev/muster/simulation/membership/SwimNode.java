@@ -1,20 +1,20 @@
 package dev.muster.simulation.membership;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.Fact;
-import dev.muster.membership.swim.Message.Packet;
-import dev.muster.membership.swim.Output;
+import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.Swim;
-import dev.muster.simulation.Timer;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimOutput;
+import dev.muster.simulation.VirtualTimer;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One machine in a {@link SwimCluster}: does what the actor does in a real node. */
-final class SwimNode implements Output.Handler {
+final class SwimNode implements SwimOutput.Handler {
     final String name;
-    final int life;
+    final int startNumber;
     final NodeId id;
     final Swim swim;
     boolean isRunning = true;
@@ -23,86 +23,86 @@ final class SwimNode implements Output.Handler {
     long bytesSent;
     long exchangeBytesSent;
     private final SwimCluster cluster;
-    private @Nullable Timer timer;
+    private @Nullable VirtualTimer timer;
     private long timerNanos;
 
-    SwimNode(SwimCluster cluster, String name, int life, NodeId id, Swim swim) {
+    SwimNode(SwimCluster cluster, String name, int startNumber, NodeId id, Swim swim) {
         this.cluster = cluster;
         this.name = name;
-        this.life = life;
+        this.startNumber = startNumber;
         this.id = id;
         this.swim = swim;
     }
 
     void receive(Packet packet) {
-        cluster.invariants.heard(this);
-        carryOut(swim.receive(cluster.network.nowNanos(), packet));
+        cluster.invariants.onPacketReceived(this);
+        execute(swim.receive(cluster.network.nowNanos(), packet));
     }
 
-    void carryOut(List<Output> outputs) {
-        outputs.forEach(output -> output.handledBy(this));
-        cluster.invariants.bounded(this);
-        arm();
+    void execute(List<SwimOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+        cluster.invariants.checkResourceBounds(this);
+        scheduleNextTick();
     }
 
     /** Sets the timer to when the machine wants it, unless it is set so. */
-    void arm() {
+    void scheduleNextTick() {
         long next = swim.nextTickNanos();
-        Timer set = timer;
-        if (set != null && set.isPending()) {
+        VirtualTimer pendingTimer = timer;
+        if (pendingTimer != null && pendingTimer.isPending()) {
             if (timerNanos == next) {
                 return;
             }
-            set.cancel();
+            pendingTimer.cancel();
         }
         timerNanos = next;
-        timer = cluster.network.after(name, Math.max(1, next - cluster.network.nowNanos()), this::tick);
+        timer = cluster.network.scheduleTimer(name, Math.max(1, next - cluster.network.nowNanos()), this::tick);
     }
 
     private void tick() {
         timer = null;
-        carryOut(swim.tick(cluster.network.nowNanos()));
+        execute(swim.tick(cluster.network.nowNanos()));
     }
 
     /** Whom this node believes to be alive, itself included, sorted. */
-    List<NodeId> believedAlive() {
-        return swim.facts().stream()
-                .filter(fact -> fact.status() == Status.ALIVE)
-                .map(Fact::node)
+    List<NodeId> aliveMembers() {
+        return swim.memberStates().stream()
+                .filter(state -> state.status() == Status.ALIVE)
+                .map(MemberState::node)
                 .toList();
     }
 
     Optional<Status> statusOf(NodeId node) {
-        return swim.find(node).map(Fact::status);
+        return swim.find(node).map(MemberState::status);
     }
 
     @Override
-    public void send(Output.Send output) {
+    public void onSend(SwimOutput.Send output) {
         cluster.send(this, output.to(), output.packet());
     }
 
     @Override
-    public void changed(Output.Changed output) {
-        cluster.changed(this, output.before(), output.after());
+    public void onMemberChanged(SwimOutput.MemberChanged output) {
+        cluster.onMemberChanged(this, output.before(), output.after());
     }
 
     @Override
-    public void linkChanged(Output.LinkChanged output) {
-        cluster.invariants.linkChanged(this, output);
+    public void onLinkChanged(SwimOutput.LinkChanged output) {
+        cluster.invariants.onLinkChanged(this, output);
     }
 
     @Override
-    public void isolationChanged(Output.IsolationChanged output) {
-        cluster.invariants.isolationChanged();
+    public void onIsolationChanged(SwimOutput.IsolationChanged output) {
+        cluster.invariants.onIsolationChanged();
     }
 
     @Override
-    public void expelled(Output.Expelled output) {
-        cluster.invariants.expelled(this, output.fact());
+    public void onExpelled(SwimOutput.Expelled output) {
+        cluster.invariants.onExpelled(this, output.memberState());
     }
 
     @Override
     public String toString() {
-        return name + " (life " + life + ")";
+        return name + " (start " + startNumber + ")";
     }
 }

@@ -2,10 +2,10 @@ package dev.muster.simulation.downing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.lease.Rule;
+import dev.muster.membership.lease.DowningRule;
+import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.Explorer;
-import dev.muster.simulation.Marks;
-import dev.muster.simulation.downing.Scenario.Disturbance;
+import dev.muster.simulation.downing.ExplorationScenario.Disturbance;
 import dev.muster.simulation.exploration.Exploration;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -20,33 +20,38 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DowningSimulationTest {
     private static final int SEEDS = 100;
-    private static final int MOST_SEEDS = 400;
+    private static final int MAX_SEEDS = 400;
     private static final int GENTLE_SEEDS = 20;
     private static final int STILLBORN_SEEDS = 20;
     /** Rules that are seldom missed, each with a seed after which it soon is. */
-    private static final Map<Rule, Long> RARE =
-            Map.of(Rule.LEASE_FROM_SENDING, 206L, Rule.DOWN_STILL_COUNTS, 344L, Rule.SORTED_VICTIMS, 114L);
+    private static final Map<DowningRule, Long> RARE = Map.of(
+            DowningRule.LEASE_FROM_SENDING,
+            206L,
+            DowningRule.DOWN_STILL_COUNTS,
+            344L,
+            DowningRule.SORTED_VICTIMS,
+            114L);
 
-    private static final int MOST_STATES = 400_000;
+    private static final int MAX_STATES = 400_000;
 
     @Test
-    void nobody_acts_in_two_places_under_random_faults_and_all_is_well_after_them() {
-        Marks marks = DowningSimulation.marks();
+    void no_shard_has_two_owners_under_random_faults_and_the_cluster_recovers() {
+        CoverageCounters coverage = DowningSimulation.newCoverageCounters();
 
         for (long seed = 1; seed <= SEEDS; seed++) {
-            DowningSimulation.Run run = DowningSimulation.run(seed);
-            assertThat(run.broken()).as("seed %d", seed).isEmpty();
-            marks.addAll(run.marks());
+            DowningSimulation.RunResult run = DowningSimulation.run(seed);
+            assertThat(run.violation()).as("seed %d", seed).isEmpty();
+            coverage.addAll(run.coverage());
         }
 
-        assertThat(marks.missing()).as("what never happened").isEmpty();
+        assertThat(coverage.namesNeverHit()).as("what never happened").isEmpty();
     }
 
     @Test
     @Tag("slow")
-    void nobody_is_removed_for_a_short_disturbance_or_for_one_link() {
+    void no_node_is_removed_for_a_short_partition_or_a_single_broken_link() {
         for (long seed = 1; seed <= GENTLE_SEEDS; seed++) {
-            assertThat(GentleRun.run(seed, EnumSet.noneOf(Rule.class)))
+            assertThat(HarmlessFaultsRun.run(seed, EnumSet.noneOf(DowningRule.class)))
                     .as("seed %d", seed)
                     .isEmpty();
         }
@@ -54,30 +59,30 @@ class DowningSimulationTest {
 
     @Test
     @Tag("slow")
-    void members_stay_when_as_many_as_they_are_join_and_end_at_once() {
+    void members_survive_when_as_many_joiners_crash_at_once() {
         for (long seed = 1; seed <= STILLBORN_SEEDS; seed++) {
-            assertThat(StillbornRun.run(seed, EnumSet.noneOf(Rule.class)))
+            assertThat(FailedJoinersRun.run(seed, EnumSet.noneOf(DowningRule.class)))
                     .as("seed %d", seed)
                     .isEmpty();
         }
     }
 
     @Test
-    void members_end_with_those_who_join_and_end_at_once_where_these_count() {
-        assertThat(StillbornRun.run(7, EnumSet.of(Rule.STILLBORN_DO_NOT_COUNT)))
-                .hasValueSatisfying(broken -> assertThat(broken).contains("has ended with"));
+    void members_are_removed_if_failed_joiners_count_toward_the_quorum() {
+        assertThat(FailedJoinersRun.run(7, EnumSet.of(DowningRule.FAILED_JOINERS_DO_NOT_COUNT)))
+                .hasValueSatisfying(broken -> assertThat(broken).contains("was removed together with"));
     }
 
     /** These two keep members that are well: without them nobody acts in two places. */
     @ParameterizedTest
     @EnumSource(
-            value = Rule.class,
+            value = DowningRule.class,
             names = {"STABLE_PERIOD", "QUORUM_FOR_THE_DEAD"})
-    void a_core_without_one_of_its_rules_removes_members_that_are_well(Rule rule) {
-        Set<Rule> off = EnumSet.of(rule);
+    void disabling_an_availability_rule_removes_healthy_members(DowningRule rule) {
+        Set<DowningRule> off = EnumSet.of(rule);
 
         long seed = 1;
-        while (seed <= GENTLE_SEEDS && GentleRun.run(seed, off).isEmpty()) {
+        while (seed <= GENTLE_SEEDS && HarmlessFaultsRun.run(seed, off).isEmpty()) {
             seed++;
         }
 
@@ -86,77 +91,79 @@ class DowningSimulationTest {
 
     /** Of five, only two are left to confirm that the others are silent. */
     @Test
-    void two_silent_members_are_replaced_as_soon_by_three_as_by_four() {
-        assertThat(SilentRun.medianSeconds(5, 2, 15)).isLessThan(SilentRun.medianSeconds(6, 2, 15) + 2);
+    void three_survivors_remove_two_silent_members_about_as_fast_as_four_do() {
+        assertThat(HostLossRun.medianSeconds(5, 2, 15)).isLessThan(HostLossRun.medianSeconds(6, 2, 15) + 2);
     }
 
     @Test
-    void a_sick_node_takes_nobody_along() {
-        DowningSimulation.Sickness sickness = DowningSimulation.sick(1, 20, Duration.ofSeconds(15));
+    void a_sick_node_causes_no_healthy_node_to_be_removed() {
+        DowningSimulation.SickNodeResult sickNodeResult =
+                DowningSimulation.runWithSickNode(1, 20, Duration.ofSeconds(15));
 
-        assertThat(sickness.broken()).isEmpty();
-        assertThat(sickness.healthyRemoved()).isZero();
+        assertThat(sickNodeResult.violation()).isEmpty();
+        assertThat(sickNodeResult.healthyRemoved()).isZero();
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = Rule.class,
+            value = DowningRule.class,
             mode = EnumSource.Mode.EXCLUDE,
             names = {
                 "STABLE_PERIOD",
                 "QUORUM_FOR_THE_DEAD",
-                "STILLBORN_DO_NOT_COUNT",
+                "FAILED_JOINERS_DO_NOT_COUNT",
                 "RECORDED_VOTERS",
                 "STORE_BREAKS_TIES",
                 "ASK_THE_REST",
                 "SMALL_CLUSTERS_ASK_ALL"
             })
-    void a_core_without_one_of_its_rules_breaks(Rule rule) {
-        Set<Rule> off = EnumSet.of(rule);
+    void the_simulation_detects_each_disabled_rule(DowningRule rule) {
+        Set<DowningRule> off = EnumSet.of(rule);
 
         long first = RARE.getOrDefault(rule, 1L);
         long seed = first;
-        while (seed < first + MOST_SEEDS
-                && DowningSimulation.run(seed, off).broken().isEmpty()) {
+        while (seed < first + MAX_SEEDS
+                && DowningSimulation.run(seed, off).violation().isEmpty()) {
             seed++;
         }
 
-        assertThat(seed).as("seeds until it breaks").isLessThan(first + MOST_SEEDS);
+        assertThat(seed).as("seeds until it breaks").isLessThan(first + MAX_SEEDS);
     }
 
     /** The others take longer; {@code ./muster sim downing --experiment explore} has all. */
     @ParameterizedTest
     @ValueSource(strings = {"partitions-of-3", "one-way-cuts-of-3"})
-    void no_order_of_two_disturbances_of_three_nodes_lets_two_act(String name) {
+    void no_ordering_of_two_disturbances_of_three_nodes_gives_a_shard_two_owners(String name) {
         Explorer.Result<?> result =
-                Exploration.explore(Objects.requireNonNull(Exploration.SCENARIOS.get(name)), MOST_STATES);
+                Exploration.explore(Objects.requireNonNull(Exploration.SCENARIOS.get(name)), MAX_STATES);
 
-        assertThat(result.wrong()).as("after %s", result.schedule()).isEmpty();
-        assertThat(result.states()).isBetween(1_000, MOST_STATES - 1);
+        assertThat(result.violation()).as("after %s", result.schedule()).isEmpty();
+        assertThat(result.states()).isBetween(1_000, MAX_STATES - 1);
     }
 
     @Test
-    void no_order_of_a_join_a_leave_and_a_partition_lets_two_act() {
-        Scenario scenario = Scenario.of(
+    void no_ordering_of_a_join_a_leave_and_a_partition_gives_a_shard_two_owners() {
+        ExplorationScenario scenario = ExplorationScenario.of(
                         3,
                         2,
-                        Scenario.Links.HALVES,
+                        ExplorationScenario.LinkMode.HALVES,
                         Disturbance.Kind.LINKS,
                         Disturbance.Kind.JOIN,
                         Disturbance.Kind.LEAVE)
-                .joinedBy(1);
+                .withJoiners(1);
 
-        Explorer.Result<?> result = Exploration.explore(scenario, MOST_STATES);
+        Explorer.Result<?> result = Exploration.explore(scenario, MAX_STATES);
 
-        assertThat(result.wrong()).as("after %s", result.schedule()).isEmpty();
-        assertThat(result.states()).isBetween(1_000, MOST_STATES - 1);
+        assertThat(result.violation()).as("after %s", result.schedule()).isEmpty();
+        assertThat(result.states()).isBetween(1_000, MAX_STATES - 1);
     }
 
     @Test
-    void an_order_in_which_both_halves_win_is_found_where_they_may() {
-        Scenario scenario =
-                Scenario.of(4, 1, Scenario.Links.HALVES, Disturbance.Kind.LINKS).without(Rule.ONE_HALF_WINS);
+    void the_exploration_finds_a_split_brain_when_the_tie_break_is_disabled() {
+        ExplorationScenario scenario = ExplorationScenario.of(
+                        4, 1, ExplorationScenario.LinkMode.HALVES, Disturbance.Kind.LINKS)
+                .withoutRule(DowningRule.ONE_HALF_WINS);
 
-        assertThat(Exploration.explore(scenario, MOST_STATES).wrong()).contains("while it holds a lease");
+        assertThat(Exploration.explore(scenario, MAX_STATES).violation()).contains("while it holds a lease");
     }
 }

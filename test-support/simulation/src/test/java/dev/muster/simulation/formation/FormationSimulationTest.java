@@ -10,21 +10,21 @@ class FormationSimulationTest {
     private static final long SEEDS = Long.getLong("muster.simulation.formation.seeds", 300);
 
     @Test
-    void hundreds_of_races_of_starting_nodes_end_in_one_cluster_each_and_never_see_two() {
+    void hundreds_of_startup_races_each_end_in_one_cluster_and_never_have_two() {
         long formed = 0;
         long dissolved = 0;
         long slowestNanos = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Result result = FormationSimulation.run(seed);
+            FormationRaceResult result = FormationSimulation.run(seed);
             assertThat(result.violation()).as("seed %d", seed).isNull();
-            formed += result.formed();
-            dissolved += result.dissolved();
+            formed += result.clustersFormed();
+            dissolved += result.dissolutions();
             slowestNanos = Math.max(slowestNanos, result.settledNanos());
         }
 
         assertThat(formed).as("races that had to begin again").isGreaterThan(SEEDS);
         assertThat(dissolved).as("clusters that were dissolved").isPositive();
-        assertThat(slowestNanos).isLessThan(FormationSimulation.BOUND_NANOS);
+        assertThat(slowestNanos).isLessThan(FormationSimulation.SETTLE_TIMEOUT_NANOS);
     }
 
     @Test
@@ -32,7 +32,7 @@ class FormationSimulationTest {
         FaultPlan plan =
                 FaultPlan.parse("2s crash n1 3s\n4s partition n1,n2|n3 5s\n9s restart n2\n1s loss 0.2 all 10s\n");
 
-        Result result = FormationSimulation.run(3, 3, plan);
+        FormationRaceResult result = FormationSimulation.run(3, 3, plan);
 
         assertThat(result.violation()).isNull();
         assertThat(result).isNotEqualTo(FormationSimulation.run(3, 3, FaultPlan.EMPTY));

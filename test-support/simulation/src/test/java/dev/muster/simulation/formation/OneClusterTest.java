@@ -2,9 +2,9 @@ package dev.muster.simulation.formation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.formation.Formation;
-import dev.muster.membership.formation.Rule;
-import dev.muster.simulation.downing.ClusterRun;
+import dev.muster.membership.formation.FormationProtocol;
+import dev.muster.membership.formation.FormationRule;
+import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -17,56 +17,63 @@ import org.junit.jupiter.params.provider.EnumSource;
 class OneClusterTest {
     private static final int SEEDS = 12;
     private static final int MANY_SEEDS = 3_000;
-    private static final Set<Rule> ALL = EnumSet.noneOf(Rule.class);
-    private static final Set<dev.muster.membership.lease.Rule> ALL_OF_DOWNING =
-            EnumSet.noneOf(dev.muster.membership.lease.Rule.class);
+    private static final Set<FormationRule> ALL = EnumSet.noneOf(FormationRule.class);
+    private static final Set<dev.muster.membership.lease.DowningRule> ALL_OF_DOWNING =
+            EnumSet.noneOf(dev.muster.membership.lease.DowningRule.class);
 
     @ParameterizedTest
     @EnumSource
-    void there_is_one_cluster_after_all_faults_and_never_two_that_share_a_store(ClusterRun.Store store) {
-        requireSound(store, SEEDS);
+    void one_cluster_remains_after_all_faults_and_two_never_share_a_store(ClusterLifecycleRun.StoreMode storeMode) {
+        requireSound(storeMode, SEEDS);
     }
 
     @Tag("chaos")
     @ParameterizedTest
     @EnumSource
-    void there_is_one_cluster_after_a_long_search(ClusterRun.Store store) {
-        requireSound(store, MANY_SEEDS);
+    void one_cluster_remains_for_thousands_of_seeds(ClusterLifecycleRun.StoreMode storeMode) {
+        requireSound(storeMode, MANY_SEEDS);
     }
 
-    private static void requireSound(ClusterRun.Store store, int seeds) {
+    private static void requireSound(ClusterLifecycleRun.StoreMode storeMode, int seeds) {
         for (long seed = 1; seed <= seeds; seed++) {
-            assertThat(ClusterRun.run(seed, store)).as("seed %d", seed).isEmpty();
+            assertThat(ClusterLifecycleRun.run(seed, storeMode))
+                    .as("seed %d", seed)
+                    .isEmpty();
         }
     }
 
     @Test
-    void a_store_that_is_not_asked_is_missed() {
-        assertThat(run(5, ClusterRun.Store.SHARED, EnumSet.of(Rule.STORE), ALL_OF_DOWNING))
+    void the_simulation_detects_formation_that_ignores_the_store() {
+        assertThat(run(5, ClusterLifecycleRun.StoreMode.SHARED, EnumSet.of(FormationRule.STORE), ALL_OF_DOWNING))
                 .hasValueSatisfying(broken -> assertThat(broken).contains("act for two clusters"));
     }
 
     @Test
-    void a_younger_cluster_that_does_not_end_is_missed() {
-        assertThat(run(1, ClusterRun.Store.NONE, EnumSet.of(Rule.YOUNGER_ENDS), ALL_OF_DOWNING))
-                .hasValueSatisfying(broken -> assertThat(broken).contains("all is not well"));
+    void the_simulation_detects_a_younger_cluster_that_does_not_shut_down() {
+        assertThat(run(1, ClusterLifecycleRun.StoreMode.NONE, EnumSet.of(FormationRule.YOUNGER_ENDS), ALL_OF_DOWNING))
+                .hasValueSatisfying(broken -> assertThat(broken).contains("the cluster has not recovered"));
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = dev.muster.membership.lease.Rule.class,
+            value = dev.muster.membership.lease.DowningRule.class,
             names = {"RECORDED_VOTERS", "STORE_BREAKS_TIES"})
-    void a_half_that_goes_on_without_the_store_is_missed(dev.muster.membership.lease.Rule rule) {
-        assertThat(run(1, ClusterRun.Store.SHARED, ALL, EnumSet.of(rule)))
-                .hasValueSatisfying(broken -> assertThat(broken).contains("while it may act"));
+    void the_simulation_detects_a_half_that_continues_without_consulting_the_store(
+            dev.muster.membership.lease.DowningRule rule) {
+        assertThat(run(1, ClusterLifecycleRun.StoreMode.SHARED, ALL, EnumSet.of(rule)))
+                .hasValueSatisfying(broken -> assertThat(broken).contains("while it holds a lease"));
     }
 
     private static Optional<String> run(
-            long seed, ClusterRun.Store store, Set<Rule> off, Set<dev.muster.membership.lease.Rule> offInDowning) {
-        return ClusterRun.run(
+            long seed,
+            ClusterLifecycleRun.StoreMode storeMode,
+            Set<FormationRule> off,
+            Set<dev.muster.membership.lease.DowningRule> offInDowning) {
+        return ClusterLifecycleRun.run(
                 seed,
-                store,
-                (origin, settings, random) -> new Formation(origin, settings, store.longestLease(), random, off),
+                storeMode,
+                (startTime, settings, random) ->
+                        new FormationProtocol(startTime, settings, storeMode.longestLease(), random, off),
                 offInDowning);
     }
 }

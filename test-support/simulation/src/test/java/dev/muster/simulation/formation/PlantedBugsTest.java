@@ -2,8 +2,8 @@ package dev.muster.simulation.formation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.formation.Formation;
-import dev.muster.membership.formation.Rule;
+import dev.muster.membership.formation.FormationProtocol;
+import dev.muster.membership.formation.FormationRule;
 import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PlantedBugsTest {
     @ParameterizedTest(name = "without {0} the races break within {1} seeds")
     @CsvSource({"VOTES, 2", "QUORUM, 20", "PROBATION, 50", "ONE_VOTE, 400", "YOUNG_RUNS, 50"})
-    void a_rule_that_is_switched_off_is_missed(Rule rule, int seeds) {
+    void the_simulation_detects_each_disabled_rule(FormationRule rule, int seeds) {
         long seed = 1;
         while (seed <= seeds && violation(seed, rule) == null) {
             seed++;
@@ -22,12 +22,13 @@ class PlantedBugsTest {
         assertThat(seed).as("seed at which a race broke without %s", rule).isLessThanOrEqualTo(seeds);
     }
 
-    private static @Nullable String violation(long seed, Rule off) {
-        Result result = FormationSimulation.run(
+    private static @Nullable String violation(long seed, FormationRule off) {
+        FormationRaceResult result = FormationSimulation.run(
                 seed,
                 0,
-                FormationSimulation.leastChaosNanos(),
-                (origin, settings, random) -> new Formation(origin, settings, null, random, EnumSet.of(off)));
+                FormationSimulation.defaultMinChaosNanos(),
+                (startTime, settings, random) ->
+                        new FormationProtocol(startTime, settings, null, random, EnumSet.of(off)));
         return result.violation();
     }
 }

@@ -17,8 +17,8 @@ class DeterminismTest {
     void a_seed_replays_a_run() {
         Set<Long> traces = new TreeSet<>();
         for (long seed = 1; seed <= SEEDS; seed++) {
-            RandomRun.Result once = RandomRun.run(seed, 0, 1, Optional.empty());
-            RandomRun.Result again = RandomRun.run(seed, 0, 1, Optional.of(once.plan()));
+            RandomSwimRun.Result once = RandomSwimRun.run(seed, 0, 1, Optional.empty());
+            RandomSwimRun.Result again = RandomSwimRun.run(seed, 0, 1, Optional.of(once.plan()));
 
             assertThat(again.traceHash()).as("seed %d", seed).isEqualTo(once.traceHash());
             assertThat(again.events()).as("seed %d", seed).isEqualTo(once.events());
@@ -32,7 +32,7 @@ class DeterminismTest {
     void the_same_seeds_give_the_same_trace_on_every_java_version() {
         long trace = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {
-            trace = 31 * trace + RandomRun.run(seed, 0, 1, Optional.empty()).traceHash();
+            trace = 31 * trace + RandomSwimRun.run(seed, 0, 1, Optional.empty()).traceHash();
         }
 
         assertThat(trace).isEqualTo(TRACE);

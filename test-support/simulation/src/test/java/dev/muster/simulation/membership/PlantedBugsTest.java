@@ -2,7 +2,7 @@ package dev.muster.simulation.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.swim.Rule;
+import dev.muster.membership.swim.SwimRule;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -18,27 +18,29 @@ class PlantedBugsTest {
     @ParameterizedTest(name = "{0}: {2}")
     @CsvSource({
         "REFUTATION,              20, no refutation",
-        "SUSPICION_OUTRANKS_LIFE, 20, equal incarnation accepted",
+        "SUSPECT_OVERRIDES_ALIVE, 20, equal incarnation accepted",
         "CONFIRMATIONS,           60, suspicion that does not wait for confirmations",
         "VOID_PROBES,             60, late probe not void",
         "LIVE_CLOCK,              80, suspicion that ages while nobody is heard",
-        "DEATH_NEEDS_A_HEARING,   20, dead learned from hearsay",
-        "COUNTS_STAY,             20, counters reset on change",
+        "DISTRUST_STALE_UNREACHABLE, 20, dead learned from hearsay",
+        "KEEP_TRANSMIT_COUNTS,    20, counters reset on change",
         "RESHUFFLE,               40, no reshuffle",
         "TOMBSTONES,              20, tombstone dropped early",
-        "RUNS_DIFFER,             20, uid ignored",
+        "DISTINGUISH_UIDS,        20, uid ignored",
         "BUDDY,                   20, suspect not told by the ping",
         "NACKS,                   20, helpers silent when the target is",
     })
-    void is_caught_within_its_budget_by_runs_that_the_whole_machine_passes(Rule missing, int seeds, String bug) {
-        Set<Rule> rules = EnumSet.complementOf(EnumSet.of(missing));
+    void a_disabled_rule_is_detected_within_its_seed_budget_by_runs_that_otherwise_pass(
+            SwimRule missing, int seeds, String bug) {
+        Set<SwimRule> rules = EnumSet.complementOf(EnumSet.of(missing));
         Optional<String> violation = Optional.empty();
 
         long seed = 0;
         while (violation.isEmpty() && seed < seeds) {
             seed++;
-            violation = RandomRun.run(seed, 0, MINUTES, Optional.empty(), rules).violation();
-            assertThat(RandomRun.run(seed, 0, MINUTES, Optional.empty()).violation())
+            violation =
+                    RandomSwimRun.run(seed, 0, MINUTES, Optional.empty(), rules).violation();
+            assertThat(RandomSwimRun.run(seed, 0, MINUTES, Optional.empty()).violation())
                     .as("the whole machine, seed %d", seed)
                     .isEmpty();
         }

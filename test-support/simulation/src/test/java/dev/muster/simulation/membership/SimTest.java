@@ -30,44 +30,44 @@ class SimTest {
     }
 
     @Test
-    void a_plan_that_is_no_text_in_utf_8_is_refused_as_such() throws IOException {
+    void rejects_a_plan_file_that_is_not_utf_8() throws IOException {
         Path file = Files.writeString(folder.resolve("plan"), "\uFEFF1s crash n1 forever", StandardCharsets.UTF_16LE);
 
         assertThatThrownBy(() -> SimOptions.parse("membership", "--plan", file.toString()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("--plan must be text in UTF-8, so save the file as such, was " + file);
+                .hasMessage("--plan must be a text file encoded in UTF-8, was " + file);
     }
 
     @Test
-    void a_plan_that_names_a_node_which_a_seed_has_not_is_refused_before_anything_runs() throws IOException {
+    void rejects_a_plan_that_names_an_unknown_node_before_anything_runs() throws IOException {
         SimOptions three = options("1s pause n3 1s", "membership", "--nodes", "3", "--seed", "7");
 
-        assertThatThrownBy(() -> Sim.requireSuited(three))
+        assertThatThrownBy(() -> Sim.validateFaultPlan(three))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("seed 7 cannot run [1s pause n3 1s]: there is no node [n3], only [n0, n1, n2];"
-                        + " --nodes N says how many");
-        assertThatCode(() -> Sim.requireSuited(options("1s pause n3 1s", "membership", "--nodes", "4")))
+                .hasMessage("seed 7 cannot run [1s pause n3 1s]: unknown nodes [n3]; the known nodes are [n0, n1, n2];"
+                        + " set the number of nodes with --nodes N");
+        assertThatCode(() -> Sim.validateFaultPlan(options("1s pause n3 1s", "membership", "--nodes", "4")))
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void nodes_of_a_race_are_counted_from_one() throws IOException {
+    void formation_node_names_start_at_n1() throws IOException {
         SimOptions three = options("1s pause n0 1s", "formation", "--nodes", "3");
 
-        assertThatThrownBy(() -> Sim.requireSuited(three))
+        assertThatThrownBy(() -> Sim.validateFaultPlan(three))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("there is no node [n0], only [n1, n2, n3]");
-        assertThatCode(() -> Sim.requireSuited(options("1s pause n3 1s", "formation", "--nodes", "3")))
+                .hasMessageContaining("unknown nodes [n0]; the known nodes are [n1, n2, n3]");
+        assertThatCode(() -> Sim.validateFaultPlan(options("1s pause n3 1s", "formation", "--nodes", "3")))
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void a_plan_that_cannot_be_simulated_is_refused_before_anything_runs() throws IOException {
+    void rejects_a_plan_that_cannot_be_simulated_before_anything_runs() throws IOException {
         SimOptions clock = options("1s clock n1 -3h 1m", "membership", "--nodes", "3");
 
-        assertThatThrownBy(() -> Sim.requireSuited(clock))
+        assertThatThrownBy(() -> Sim.validateFaultPlan(clock))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("[1s clock n1 -10800s 60s]: a simulation cannot do that, since it has no"
+                .hasMessage("[1s clock n1 -10800s 60s]: this fault is not supported, because the simulation has no"
                         + " wall clocks that jump");
     }
 
@@ -75,8 +75,8 @@ class SimTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--seeds 1 | say what to simulate",
-                "sharding | say what to simulate",
+                "--seeds 1 | specify what to simulate",
+                "sharding | specify what to simulate",
                 "membership --nodes 1 | --nodes must be a whole number between 2 and 10000, was 1",
                 "membership --seeds 0 | --seeds must be a whole number between 1 and 1000000, was 0",
                 "membership --seed -1 | --seed must be a whole number between 0 and 2147483647, was -1",
@@ -84,21 +84,21 @@ class SimTest {
                 "membership --plan @nowhere | --plan must be a file that can be read, was @nowhere",
                 "membership --seeds | --seeds",
                 "membership --sedes 1 | --sedes",
-                "downing --nodes 3 | downing knows --seeds, --seed and --experiment only, not --nodes 3"
+                "downing --nodes 3 | downing supports only --seeds, --seed and --experiment, not --nodes 3"
             })
-    void a_wrong_command_line_is_refused_with_what_is_wrong(String line, String why) {
+    void rejects_an_invalid_command_line_with_the_reason(String line, String why) {
         assertThatThrownBy(() -> SimOptions.parse(line.split(" ", -1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(why);
     }
 
     @Test
-    void of_an_option_that_is_given_twice_the_last_counts() {
+    void the_last_value_of_a_repeated_option_wins() {
         SimOptions options = SimOptions.parse("formation", "--seeds", "3", "--seeds", "4", "--minutes", "5");
 
         assertThat(options.seedsOr(9)).isEqualTo(4);
         assertThat(options.firstSeed()).isEqualTo(1);
-        assertThat(options.rest()).isEqualTo(" --minutes 5");
+        assertThat(options.replayArguments()).isEqualTo(" --minutes 5");
     }
 
     @Test
@@ -112,22 +112,22 @@ class SimTest {
     }
 
     @Test
-    void runs_and_races_refuse_plans_for_other_nodes_too() {
+    void membership_and_formation_runs_also_reject_a_plan_with_unknown_nodes() {
         FaultPlan plan = FaultPlan.parse("1s pause n9 1s");
 
-        assertThatThrownBy(() -> RandomRun.run(1, 3, 1, Optional.of(plan)))
+        assertThatThrownBy(() -> RandomSwimRun.run(1, 3, 1, Optional.of(plan)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("there is no node [n9], only [n0, n1, n2]");
+                .hasMessageContaining("unknown nodes [n9]; the known nodes are [n0, n1, n2]");
         assertThatThrownBy(() -> FormationSimulation.run(1, 3, plan))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("there is no node [n9], only [n1, n2, n3]");
+                .hasMessageContaining("unknown nodes [n9]; the known nodes are [n1, n2, n3]");
     }
 
     @Test
-    void what_is_corrupt_or_held_back_is_no_more_than_a_cluster_can_bear() {
+    void a_cluster_tolerates_corruption_and_reordering() {
         FaultPlan plan = FaultPlan.parse("10s corruption 0.2 all 60s\n20s reordering 0.3 by=100ms all 60s\n");
 
-        RandomRun.Result result = RandomRun.run(3, 5, 2, Optional.of(plan));
+        RandomSwimRun.Result result = RandomSwimRun.run(3, 5, 2, Optional.of(plan));
 
         assertThat(result.violation()).isEmpty();
         assertThat(result.isMild()).isFalse();

@@ -1,16 +1,16 @@
 package dev.muster.benchmarks.activation;
 
-import dev.muster.benchmarks.load.DeadLetters;
-import dev.muster.benchmarks.load.Kind;
-import dev.muster.benchmarks.load.Receiver;
-import dev.muster.benchmarks.load.ShardIds;
-import dev.muster.benchmarks.load.Site;
-import dev.muster.benchmarks.load.Subject;
-import dev.muster.benchmarks.load.Tally;
-import dev.muster.benchmarks.load.Target;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.ArrivalCounters;
+import dev.muster.benchmarks.load.BenchNodeConfig;
+import dev.muster.benchmarks.load.DeadLetterCounter;
+import dev.muster.benchmarks.load.MessageSink;
+import dev.muster.benchmarks.load.ShardEntityIds;
+import dev.muster.benchmarks.load.SubjectKind;
+import dev.muster.benchmarks.load.SubjectNode;
+import dev.muster.benchmarks.load.TargetEntity;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -20,66 +20,76 @@ import org.jspecify.annotations.Nullable;
 
 /** A node that touches entities which nobody has touched before. */
 public final class ActivationNode {
-    private static final int AT_ONCE = 256;
-    private static final long ANSWERED_WITHIN_SECONDS = 100;
+    private static final int MAX_IN_FLIGHT = 256;
+    private static final long REPLY_TIMEOUT_SECONDS = 100;
 
     private ActivationNode() {}
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> commands(Words.parse(arguments[0])));
+        ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }
 
-    private static Commands commands(Words words) {
-        Kind kind = Kind.labelled(words.text("kind"));
-        Subject subject = kind.start(Site.of(words), Receiver.counting(Tally.ofProcess()));
-        DeadLetters dead = DeadLetters.of(subject.system());
-        return new Commands()
-                .on("fresh", order -> touch(subject, order.text("prefix"), order.number("entities")))
-                .on("shards", order -> touch(subject, ShardIds.oneOfEach(kind, order.number("shards"))))
+    private static ChildCommandServer commands(NamedValues params) {
+        SubjectKind kind = SubjectKind.fromLabel(params.getString("kind"));
+        SubjectNode subject = kind.startNode(
+                BenchNodeConfig.fromParams(params), MessageSink.countingOnly(ArrivalCounters.processLocal()));
+        DeadLetterCounter deadLetters = DeadLetterCounter.subscribe(subject.system());
+        return new ChildCommandServer()
+                .on(
+                        "fresh",
+                        request -> activateEntities(subject, request.getString("prefix"), request.getInt("entities")))
+                .on(
+                        "shards",
+                        request ->
+                                activateEntities(subject, ShardEntityIds.onePerShard(kind, request.getInt("shards"))))
                 .on(
                         "cost",
-                        order -> Words.none()
-                                .with("cpu", Machine.cpuNanos())
-                                .with("dead", dead.count())
-                                .with("last", dead.last()));
+                        request -> NamedValues.empty()
+                                .with("cpu", HostMachine.processCpuNanos())
+                                .with("dead", deadLetters.count())
+                                .with("last", deadLetters.lastDescription()));
     }
 
-    private static Words touch(Subject subject, String prefix, int entities) throws InterruptedException {
-        return touch(
+    private static NamedValues activateEntities(SubjectNode subject, String prefix, int entityCount)
+            throws InterruptedException {
+        return activateEntities(
                 subject,
-                IntStream.range(0, entities).mapToObj(index -> prefix + index).toList());
+                IntStream.range(0, entityCount)
+                        .mapToObj(index -> prefix + index)
+                        .toList());
     }
 
     /** Touches all of {@code ids}, so many at once, and says how long it took until the last had answered. */
-    private static Words touch(Subject subject, List<String> ids) throws InterruptedException {
-        Semaphore free = new Semaphore(AT_ONCE);
+    private static NamedValues activateEntities(SubjectNode subject, List<String> ids) throws InterruptedException {
+        Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-        long cpuBefore = Machine.cpuNanos();
-        long beginNanos = System.nanoTime();
+        long cpuBefore = HostMachine.processCpuNanos();
+        long startNanos = System.nanoTime();
         for (String id : ids) {
-            free.acquire();
-            subject.touch(id)
+            permits.acquire();
+            subject.askMinimalEntity(id)
                     .whenCompleteAsync(
                             (answer, failed) -> {
                                 if (failed != null) {
                                     failure.compareAndSet(null, failed);
                                 }
-                                free.release();
+                                permits.release();
                             },
-                            Target.DIRECT);
+                            TargetEntity.DIRECT_EXECUTOR);
         }
-        if (!free.tryAcquire(AT_ONCE, ANSWERED_WITHIN_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("answers are missing after " + ANSWERED_WITHIN_SECONDS + " s");
+        if (!permits.tryAcquire(MAX_IN_FLIGHT, REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new IllegalStateException(
+                    "Timed out after " + REPLY_TIMEOUT_SECONDS + " s waiting for the remaining replies");
         }
-        double seconds = (System.nanoTime() - beginNanos) / 1e9;
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
         Throwable failed = failure.get();
         if (failed != null) {
-            throw new IllegalStateException("an entity did not answer: " + failed, failed);
+            throw new IllegalStateException("A request to an entity failed: " + failed, failed);
         }
-        return Words.none()
+        return NamedValues.empty()
                 .with("seconds", seconds)
                 .with("rate", ids.size() / seconds)
-                .with("cpu", (Machine.cpuNanos() - cpuBefore) / (double) ids.size());
+                .with("cpu", (HostMachine.processCpuNanos() - cpuBefore) / (double) ids.size());
     }
 }

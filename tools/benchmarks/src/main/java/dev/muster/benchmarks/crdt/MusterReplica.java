@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Muster's replicated data. Writes are done when the call returns. */
-final class MusterReplica implements Replica {
+final class MusterReplica implements BenchReplica {
     private final Crdts crdts;
     private int seenCounters;
 
@@ -20,52 +20,52 @@ final class MusterReplica implements Replica {
         this.crdts = crdts;
     }
 
-    static Crdts start(ActorSystem<?> system) {
+    static Crdts startCrdts(ActorSystem<?> system) {
         return Crdts.start(system, Membership.start(system), CrdtSettings.lan());
     }
 
-    static Replica of(ActorSystem<?> system) {
-        return new MusterReplica(start(system));
+    static BenchReplica of(ActorSystem<?> system) {
+        return new MusterReplica(startCrdts(system));
     }
 
     @Override
-    public Runnable incrementing(String counter) {
+    public Runnable counterIncrementer(String counter) {
         CounterHandle handle = crdts.counters().get(counter);
         return handle::increment;
     }
 
     @Override
-    public Consumer<String> adding(String set) {
-        return set(set)::add;
+    public Consumer<String> setAdder(String set) {
+        return setHandle(set)::add;
     }
 
     @Override
-    public void settle() {}
+    public void awaitLocalWrites() {}
 
     @Override
-    public void fill(String set, List<String> elements) {
-        elements.forEach(adding(set));
+    public void addAll(String set, List<String> elements) {
+        elements.forEach(setAdder(set));
     }
 
     @Override
-    public Predicate<String> elements(String set) {
-        return set(set)::contains;
+    public Predicate<String> membershipTest(String set) {
+        return setHandle(set)::contains;
     }
 
     @Override
-    public int size(String set) {
-        return set(set).size();
+    public int setSize(String set) {
+        return setHandle(set).size();
     }
 
     @Override
-    public long value(String counter) {
+    public long counterValue(String counter) {
         return crdts.counters().get(counter).value();
     }
 
     /** Looks at each counter until it is there, and not again. */
     @Override
     public boolean hasCounters(int count) {
-        while (seenCounters < count && value(Texts.counter(seenCounters)) != 0) {
+        while (seenCounters < count && counterValue(CrdtTestData.counterName(seenCounters)) != 0) {
             seenCounters++;
         }
         return seenCounters >= count;
@@ -73,11 +73,11 @@ final class MusterReplica implements Replica {
 
     /** An array of bytes with its header, in steps of eight. */
     @Override
-    public int elementBytes() {
-        return (16 + Texts.ELEMENT_BYTES + 7) / 8 * 8;
+    public int heapBytesPerElement() {
+        return (16 + CrdtTestData.ELEMENT_BYTES + 7) / 8 * 8;
     }
 
-    private SetHandle<String> set(String name) {
+    private SetHandle<String> setHandle(String name) {
         return crdts.sets().get(name, Element.strings());
     }
 }

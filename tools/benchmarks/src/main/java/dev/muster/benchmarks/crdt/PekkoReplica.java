@@ -27,24 +27,24 @@ import org.apache.pekko.cluster.ddata.SelfUniqueAddress;
 import org.apache.pekko.pattern.Patterns;
 
 /** Pekko's Distributed Data. Writes are told to its replicator, so many at a time; an actor counts the answers. */
-final class PekkoReplica implements Replica {
+final class PekkoReplica implements BenchReplica {
     private static final int WINDOW = 1000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
 
     private final ActorRef replicator;
     private final SelfUniqueAddress self;
-    private final ActorRef clerk;
+    private final ActorRef ackReceiver;
     private final Semaphore window = new Semaphore(WINDOW);
 
     private PekkoReplica(ActorSystem<?> system) {
         DistributedData data = DistributedData.get(system);
         this.replicator = data.replicator();
         this.self = data.selfUniqueAddress();
-        this.clerk = Adapter.toClassic(system.systemActorOf(clerk(), "clerk", Props.empty()));
+        this.ackReceiver = Adapter.toClassic(system.systemActorOf(ackBehavior(), "clerk", Props.empty()));
     }
 
     /** Takes the answers to writes. One that failed never gives its place back, so the run does not end well. */
-    private Behavior<Object> clerk() {
+    private Behavior<Object> ackBehavior() {
         return Behaviors.receiveMessage(answer -> {
             if (answer instanceof Replicator.UpdateSuccess<?>) {
                 window.release();
@@ -53,37 +53,38 @@ final class PekkoReplica implements Replica {
         });
     }
 
-    static Replica of(ActorSystem<?> system) {
+    static BenchReplica of(ActorSystem<?> system) {
         return new PekkoReplica(system);
     }
 
     @Override
-    public Runnable incrementing(String counter) {
+    public Runnable counterIncrementer(String counter) {
         Key<PNCounter> key = PNCounterKey.create(counter);
         return () -> update(key, PNCounter.create(), value -> value.increment(self, 1));
     }
 
     @Override
-    public Consumer<String> adding(String set) {
+    public Consumer<String> setAdder(String set) {
         Key<ORSet<String>> key = ORSetKey.create(set);
         return element -> update(key, ORSet.create(), value -> value.add(self, element));
     }
 
     private <D extends ReplicatedData> void update(Key<D> key, D initial, UnaryOperator<D> change) {
-        acquire(1);
-        replicator.tell(new Replicator.Update<>(key, initial, Replicator.writeLocal(), change), clerk);
+        acquirePermits(1);
+        replicator.tell(new Replicator.Update<>(key, initial, Replicator.writeLocal(), change), ackReceiver);
     }
 
     @Override
-    public void settle() {
-        acquire(WINDOW);
+    public void awaitLocalWrites() {
+        acquirePermits(WINDOW);
         window.release(WINDOW);
     }
 
-    private void acquire(int permits) {
+    private void acquirePermits(int permits) {
         try {
-            if (!window.tryAcquire(permits, PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-                throw new IllegalStateException("a local write got no answer in " + PATIENCE.toSeconds() + " s");
+            if (!window.tryAcquire(permits, ASK_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                throw new IllegalStateException(
+                        "A local write was not acknowledged within " + ASK_TIMEOUT.toSeconds() + " s");
             }
         } catch (InterruptedException stop) {
             Thread.currentThread().interrupt();
@@ -93,7 +94,7 @@ final class PekkoReplica implements Replica {
 
     /** In one write. */
     @Override
-    public void fill(String set, List<String> elements) {
+    public void addAll(String set, List<String> elements) {
         update(ORSetKey.<String>create(set), ORSet.create(), value -> {
             ORSet<String> filled = value;
             for (String element : elements) {
@@ -101,28 +102,30 @@ final class PekkoReplica implements Replica {
             }
             return filled;
         });
-        settle();
+        awaitLocalWrites();
     }
 
     @Override
-    public Predicate<String> elements(String set) {
-        return now(ORSetKey.<String>create(set), ORSet.create())::contains;
+    public Predicate<String> membershipTest(String set) {
+        return readLocal(ORSetKey.<String>create(set), ORSet.create())::contains;
     }
 
     @Override
-    public int size(String set) {
-        return now(ORSetKey.<String>create(set), ORSet.create()).size();
+    public int setSize(String set) {
+        return readLocal(ORSetKey.<String>create(set), ORSet.create()).size();
     }
 
     @Override
-    public long value(String counter) {
-        return now(PNCounterKey.create(counter), PNCounter.create()).getValue().longValue();
+    public long counterValue(String counter) {
+        return readLocal(PNCounterKey.create(counter), PNCounter.create())
+                .getValue()
+                .longValue();
     }
 
     /** The replicator tells the names of all its keys at once; asking for each would take longer than to replicate them. */
     @Override
     public boolean hasCounters(int count) {
-        return ((Replicator.GetKeyIdsResult) ask(Replicator.GetKeyIds$.MODULE$))
+        return ((Replicator.GetKeyIdsResult) askReplicator(Replicator.GetKeyIds$.MODULE$))
                         .keyIds()
                         .size()
                 >= count;
@@ -130,22 +133,22 @@ final class PekkoReplica implements Replica {
 
     /** A string and its array of bytes with their headers, in steps of eight. */
     @Override
-    public int elementBytes() {
-        return 24 + (16 + Texts.ELEMENT_BYTES + 7) / 8 * 8;
+    public int heapBytesPerElement() {
+        return 24 + (16 + CrdtTestData.ELEMENT_BYTES + 7) / 8 * 8;
     }
 
-    private <D extends ReplicatedData> D now(Key<D> key, D none) {
-        Object answer = ask(new Replicator.Get<>(key, Replicator.readLocal()));
-        return answer instanceof Replicator.GetSuccess<?> found ? found.get(key) : none;
+    private <D extends ReplicatedData> D readLocal(Key<D> key, D fallback) {
+        Object answer = askReplicator(new Replicator.Get<>(key, Replicator.readLocal()));
+        return answer instanceof Replicator.GetSuccess<?> success ? success.get(key) : fallback;
     }
 
-    private Object ask(Object question) {
+    private Object askReplicator(Object request) {
         try {
-            return Patterns.ask(replicator, question, PATIENCE)
+            return Patterns.ask(replicator, request, ASK_TIMEOUT)
                     .toCompletableFuture()
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(ASK_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException failed) {
-            throw new IllegalStateException("a local read got no answer in " + PATIENCE.toSeconds() + " s", failed);
+            throw new IllegalStateException("A local read timed out after " + ASK_TIMEOUT.toSeconds() + " s", failed);
         } catch (InterruptedException stop) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", stop);

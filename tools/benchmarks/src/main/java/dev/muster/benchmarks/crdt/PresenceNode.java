@@ -2,8 +2,8 @@ package dev.muster.benchmarks.crdt;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.benchmarks.measure.Percentile;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Presence;
 import java.time.Duration;
@@ -13,66 +13,69 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** A node of Muster with people on it, in a JVM of its own. */
 public final class PresenceNode {
-    private static final String ROOM = "room";
-    private static final String HALL = "hall";
-    private static final int LISTS = 20;
+    private static final String TIMED_TOPIC = "room";
+    private static final String LARGE_TOPIC = "hall";
+    private static final int LIST_REPETITIONS = 20;
 
     private final Crdts crdts;
 
     /** Who is in the room, by what the subscription told. */
-    private final Set<String> present = ConcurrentHashMap.newKeySet();
+    private final Set<String> joinedKeys = ConcurrentHashMap.newKeySet();
 
     private PresenceNode(Crdts crdts) {
         this.crdts = crdts;
-        crdts.presence(ROOM)
+        crdts.presence(TIMED_TOPIC)
                 .subscribe(diff -> diff.joined()
-                        .forEach(change -> present.add(change.entry().key())));
+                        .forEach(change -> joinedKeys.add(change.entry().key())));
     }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> {
-            Member member = new Member(ConfigFactory.empty());
-            PresenceNode node = new PresenceNode(MusterReplica.start(member.system()));
+        ChildCommandServer.serve(() -> {
+            CrdtClusterMember member = new CrdtClusterMember(ConfigFactory.empty());
+            PresenceNode node = new PresenceNode(MusterReplica.startCrdts(member.system()));
             return member.commands()
-                    .on("enter", order -> node.enter(order.number("count"), order.number("rate")))
-                    .on("meet", order -> node.meet(order.number("count"), order.number("limit")))
-                    .on("crowd", order -> node.crowd(order.number("count")))
-                    .on("list", order -> node.list(order.number("count"), order.number("limit")));
+                    .on("enter", request -> node.joinAtFixedRate(request.getInt("count"), request.getInt("rate")))
+                    .on("meet", request -> node.awaitJoins(request.getInt("count"), request.getInt("limit")))
+                    .on("crowd", request -> node.fillLargeTopic(request.getInt("count")))
+                    .on("list", request -> node.timeListing(request.getInt("count"), request.getInt("limit")));
         });
     }
 
-    private Words enter(int count, int rate) throws InterruptedException {
-        return Times.doing(count, rate, number -> crdts.presence(ROOM).join(person(number), Map.of()));
+    private NamedValues joinAtFixedRate(int count, int joinsPerSecond) throws InterruptedException {
+        return PropagationTimer.runAtFixedRate(
+                count, joinsPerSecond, number -> crdts.presence(TIMED_TOPIC).join(userKey(number), Map.of()));
     }
 
-    private Words meet(int count, int seconds) {
-        return Times.seeing(count, Duration.ofSeconds(seconds), () -> number -> present.contains(person(number)));
+    private NamedValues awaitJoins(int count, int timeoutSeconds) {
+        return PropagationTimer.awaitVisible(
+                count, Duration.ofSeconds(timeoutSeconds), () -> number -> joinedKeys.contains(userKey(number)));
     }
 
-    private Words crowd(int count) {
+    private NamedValues fillLargeTopic(int count) {
         for (int number = 0; number < count; number++) {
-            crdts.presence(HALL).join(person(number), Map.of("status", "online"));
+            crdts.presence(LARGE_TOPIC).join(userKey(number), Map.of("status", "online"));
         }
-        return Words.none();
+        return NamedValues.empty();
     }
 
     /** How long it takes to list the hall, once so many are there. */
-    private Words list(int count, int seconds) {
-        Presence hall = crdts.presence(HALL);
-        if (!Member.await(Duration.ofSeconds(seconds), () -> hall.list().size() == count)) {
-            throw new IllegalStateException("not all were present in time");
+    private NamedValues timeListing(int count, int timeoutSeconds) {
+        Presence topic = crdts.presence(LARGE_TOPIC);
+        if (!CrdtClusterMember.pollUntil(
+                Duration.ofSeconds(timeoutSeconds), () -> topic.list().size() == count)) {
+            throw new IllegalStateException("Timed out waiting for all presence sessions to replicate");
         }
-        double[] millis = new double[LISTS];
-        for (int time = 0; time < LISTS; time++) {
-            long beginNanos = System.nanoTime();
-            hall.list();
-            millis[time] = (System.nanoTime() - beginNanos) / 1e6;
+        double[] millis = new double[LIST_REPETITIONS];
+        for (int iteration = 0; iteration < LIST_REPETITIONS; iteration++) {
+            long startNanos = System.nanoTime();
+            topic.list();
+            millis[iteration] = (System.nanoTime() - startNanos) / 1e6;
         }
-        return Words.none().with("millis", Percentile.of(millis, 0.5));
+        return NamedValues.empty().with("millis", Percentile.of(millis, 0.5));
     }
 
-    private static String person(int number) {
+    private static String userKey(int number) {
         return "user-" + number;
     }
 }

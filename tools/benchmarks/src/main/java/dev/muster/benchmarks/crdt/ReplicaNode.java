@@ -1,8 +1,8 @@
 package dev.muster.benchmarks.crdt;
 
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,55 +15,65 @@ import java.util.function.Predicate;
 public final class ReplicaNode {
     private static final String SET = "set";
     private static final String COUNTER = "clicks";
-    private static final int AT_ONCE = 1000;
+    private static final int INCREMENTS_PER_CLOCK_CHECK = 1000;
 
-    private final Replica replica;
+    private final BenchReplica replica;
 
-    private ReplicaNode(Replica replica) {
+    private ReplicaNode(BenchReplica replica) {
         this.replica = replica;
     }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> commands(Subject.labelled(Words.parse(arguments[0]).text("subject"))));
+        ChildCommandServer.serve(() ->
+                commands(CrdtSubject.fromLabel(NamedValues.parse(arguments[0]).getString("subject"))));
     }
 
-    private static Commands commands(Subject subject) {
-        Member member = new Member(subject.config());
-        ReplicaNode node = new ReplicaNode(subject.replica(member.system()));
+    private static ChildCommandServer commands(CrdtSubject subject) {
+        CrdtClusterMember member = new CrdtClusterMember(subject.config());
+        ReplicaNode node = new ReplicaNode(subject.createReplica(member.system()));
         return member.commands()
-                .on("count", order -> node.count(order.number("threads"), order.number("millis")))
-                .on("add", order -> node.add(order.number("from"), order.number("count")))
-                .on("practise", order -> node.practise(order.number("count")))
-                .on("fill", order -> node.fill(order.number("from"), order.number("count")))
-                .on("reach", order -> node.await(order, () -> node.replica.size(SET) >= order.number("count")))
-                .on("write", node::write)
-                .on("watch", order -> node.watch(order.number("from"), order.number("count"), limit(order)))
-                .on("touch", order -> node.touch(order.number("count")))
-                .on("find", order -> node.await(order, () -> node.replica.hasCounters(order.number("count"))))
-                .on("agree", order -> node.await(order, () -> node.isAt(order.number("count"), order.number("value"))))
+                .on("count", request -> node.measureIncrements(request.getInt("threads"), request.getInt("millis")))
+                .on("add", request -> node.measureSetAdditions(request.getInt("from"), request.getInt("count")))
+                .on("practise", request -> node.warmUpSetWrites(request.getInt("count")))
+                .on("fill", request -> node.fillSet(request.getInt("from"), request.getInt("count")))
+                .on(
+                        "reach",
+                        request -> node.timeUntil(request, () -> node.replica.setSize(SET) >= request.getInt("count")))
+                .on("write", node::addAtFixedRate)
+                .on(
+                        "watch",
+                        request ->
+                                node.awaitElements(request.getInt("from"), request.getInt("count"), timeoutOf(request)))
+                .on("touch", request -> node.incrementCounters(request.getInt("count")))
+                .on("find", request -> node.timeUntil(request, () -> node.replica.hasCounters(request.getInt("count"))))
+                .on(
+                        "agree",
+                        request -> node.timeUntil(
+                                request,
+                                () -> node.areCountersEqualTo(request.getInt("count"), request.getInt("value"))))
                 .on(
                         "weigh",
-                        order -> Words.none()
-                                .with("bytes", Machine.liveHeapBytes())
-                                .with("element", node.replica.elementBytes()));
+                        request -> NamedValues.empty()
+                                .with("bytes", HostMachine.liveHeapBytes())
+                                .with("element", node.replica.heapBytesPerElement()));
     }
 
     /** Several threads add to one counter: how often a second, and the processor time that each takes this process, in nanoseconds. */
-    private Words count(int threads, int millis) throws InterruptedException {
-        long lengthNanos = Duration.ofMillis(millis).toNanos();
-        Runnable increment = replica.incrementing(COUNTER);
+    private NamedValues measureIncrements(int threads, int millis) throws InterruptedException {
+        long durationNanos = Duration.ofMillis(millis).toNanos();
+        Runnable increment = replica.counterIncrementer(COUNTER);
         LongAdder done = new LongAdder();
         List<Thread> running = new ArrayList<>();
-        long cpuNanos = Machine.cpuNanos();
-        long beginNanos = System.nanoTime();
+        long cpuNanos = HostMachine.processCpuNanos();
+        long startNanos = System.nanoTime();
         for (int index = 0; index < threads; index++) {
             Thread thread = new Thread(() -> {
-                while (System.nanoTime() - beginNanos < lengthNanos) {
-                    for (int time = 0; time < AT_ONCE; time++) {
+                while (System.nanoTime() - startNanos < durationNanos) {
+                    for (int iteration = 0; iteration < INCREMENTS_PER_CLOCK_CHECK; iteration++) {
                         increment.run();
                     }
-                    done.add(AT_ONCE);
+                    done.add(INCREMENTS_PER_CLOCK_CHECK);
                 }
             });
             thread.start();
@@ -72,80 +82,81 @@ public final class ReplicaNode {
         for (Thread thread : running) {
             thread.join();
         }
-        replica.settle();
-        return Words.none()
-                .with("rate", done.sum() * 1e9 / (System.nanoTime() - beginNanos))
-                .with("cpu", (double) (Machine.cpuNanos() - cpuNanos) / done.sum());
+        replica.awaitLocalWrites();
+        return NamedValues.empty()
+                .with("rate", done.sum() * 1e9 / (System.nanoTime() - startNanos))
+                .with("cpu", (double) (HostMachine.processCpuNanos() - cpuNanos) / done.sum());
     }
 
     /** Adds to a set that is not looked at. */
-    private Words practise(int count) {
-        Texts.elements(0, count).forEach(replica.adding("practice"));
-        replica.settle();
-        return Words.none();
+    private NamedValues warmUpSetWrites(int count) {
+        CrdtTestData.elements(0, count).forEach(replica.setAdder("practice"));
+        replica.awaitLocalWrites();
+        return NamedValues.empty();
     }
 
-    private Words add(int from, int count) {
-        List<String> elements = Texts.elements(from, count);
-        long cpuNanos = Machine.cpuNanos();
-        long beginNanos = System.nanoTime();
-        elements.forEach(replica.adding(SET));
-        replica.settle();
-        return Words.none()
-                .with("rate", count * 1e9 / (System.nanoTime() - beginNanos))
-                .with("cpu", (double) (Machine.cpuNanos() - cpuNanos) / count);
+    private NamedValues measureSetAdditions(int firstElement, int count) {
+        List<String> elements = CrdtTestData.elements(firstElement, count);
+        long cpuNanos = HostMachine.processCpuNanos();
+        long startNanos = System.nanoTime();
+        elements.forEach(replica.setAdder(SET));
+        replica.awaitLocalWrites();
+        return NamedValues.empty()
+                .with("rate", count * 1e9 / (System.nanoTime() - startNanos))
+                .with("cpu", (double) (HostMachine.processCpuNanos() - cpuNanos) / count);
     }
 
-    private Words fill(int from, int count) {
-        replica.fill(SET, Texts.elements(from, count));
-        return Words.none();
+    private NamedValues fillSet(int firstElement, int count) {
+        replica.addAll(SET, CrdtTestData.elements(firstElement, count));
+        return NamedValues.empty();
     }
 
     /** So many batches of new elements, so many a second. */
-    private Words write(Words order) throws InterruptedException {
-        Consumer<String> adding = replica.adding(SET);
-        int batch = order.number("batch");
-        int count = order.number("count");
-        List<String> elements = Texts.elements(order.number("from"), count * batch);
-        return Times.doing(
+    private NamedValues addAtFixedRate(NamedValues request) throws InterruptedException {
+        Consumer<String> adder = replica.setAdder(SET);
+        int batch = request.getInt("batch");
+        int count = request.getInt("count");
+        List<String> elements = CrdtTestData.elements(request.getInt("from"), count * batch);
+        return PropagationTimer.runAtFixedRate(
                 count,
-                order.number("rate"),
-                number -> elements.subList(number * batch, (number + 1) * batch).forEach(adding));
+                request.getInt("rate"),
+                number -> elements.subList(number * batch, (number + 1) * batch).forEach(adder));
     }
 
-    private Words watch(int from, int count, Duration limit) {
-        List<String> elements = Texts.elements(from, count);
-        return Times.seeing(count, limit, () -> {
-            Predicate<String> now = replica.elements(SET);
-            return number -> now.test(elements.get(number));
+    private NamedValues awaitElements(int firstElement, int count, Duration timeout) {
+        List<String> elements = CrdtTestData.elements(firstElement, count);
+        return PropagationTimer.awaitVisible(count, timeout, () -> {
+            Predicate<String> contains = replica.membershipTest(SET);
+            return number -> contains.test(elements.get(number));
         });
     }
 
     /** Adds one to each of so many counters. */
-    private Words touch(int count) {
+    private NamedValues incrementCounters(int count) {
         for (int number = 0; number < count; number++) {
-            replica.incrementing(Texts.counter(number)).run();
+            replica.counterIncrementer(CrdtTestData.counterName(number)).run();
         }
-        replica.settle();
-        return Words.none();
+        replica.awaitLocalWrites();
+        return NamedValues.empty();
     }
 
-    private boolean isAt(int counters, int value) {
+    private boolean areCountersEqualTo(int counters, int value) {
         for (int number = 0; number < counters; number++) {
-            if (replica.value(Texts.counter(number)) != value) {
+            if (replica.counterValue(CrdtTestData.counterName(number)) != value) {
                 return false;
             }
         }
         return true;
     }
 
-    private Words await(Words order, BooleanSupplier condition) {
-        long beginNanos = System.nanoTime();
-        boolean isTrue = Member.await(limit(order), condition);
-        return Words.none().with("seconds", isTrue ? (System.nanoTime() - beginNanos) / 1e9 : Double.POSITIVE_INFINITY);
+    private NamedValues timeUntil(NamedValues request, BooleanSupplier condition) {
+        long startNanos = System.nanoTime();
+        boolean isMet = CrdtClusterMember.pollUntil(timeoutOf(request), condition);
+        return NamedValues.empty()
+                .with("seconds", isMet ? (System.nanoTime() - startNanos) / 1e9 : Double.POSITIVE_INFINITY);
     }
 
-    private static Duration limit(Words order) {
-        return Duration.ofSeconds(order.number("limit"));
+    private static Duration timeoutOf(NamedValues request) {
+        return Duration.ofSeconds(request.getInt("limit"));
     }
 }

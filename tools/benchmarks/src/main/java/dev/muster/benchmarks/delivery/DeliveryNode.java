@@ -1,9 +1,9 @@
 package dev.muster.benchmarks.delivery;
 
-import dev.muster.benchmarks.load.Target;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.TargetEntity;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
@@ -17,70 +17,73 @@ import org.jspecify.annotations.Nullable;
 
 /** A cluster of one node, in which money moves. */
 public final class DeliveryNode {
-    private static final int AT_ONCE = 500;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int MAX_IN_FLIGHT = 500;
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
 
     private DeliveryNode() {}
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Words words = Words.parse(arguments[0]);
-        Commands.serve(() -> {
+        NamedValues params = NamedValues.parse(arguments[0]);
+        ChildCommandServer.serve(() -> {
             Node node = Node.named("bench")
-                    .data(Path.of(words.text("data")))
-                    .entity(Purse.class, Purse::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
+                    .data(Path.of(params.getString("data")))
+                    .entity(Purse.class, Purse::new, EntitySettings.defaults().withAskTimeout(ASK_TIMEOUT))
                     .start();
-            return new Commands().on("move", order -> move(node, order));
+            return new ChildCommandServer().on("move", request -> runTransfers(node, request));
         });
     }
 
     /** Moves money so many times between purses; over when all of it has arrived. */
-    private static Words move(Node node, Words order) throws InterruptedException {
-        int count = order.number("count");
-        int purses = order.number("entities");
-        SplittableRandom random = new SplittableRandom(order.number("round"));
-        Semaphore free = new Semaphore(AT_ONCE);
+    private static NamedValues runTransfers(Node node, NamedValues request) throws InterruptedException {
+        int count = request.getInt("count");
+        int purses = request.getInt("entities");
+        SplittableRandom random = new SplittableRandom(request.getInt("round"));
+        Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-        long cpuBefore = Machine.cpuNanos();
-        long beginNanos = System.nanoTime();
+        long cpuBefore = HostMachine.processCpuNanos();
+        long startNanos = System.nanoTime();
         for (int index = 0; index < count; index++) {
-            free.acquire();
+            permits.acquire();
             String from = "p" + random.nextInt(purses);
             String to = "p" + random.nextInt(purses);
-            one(node, order.text("way"), from, to, order.number("round") + "-" + index)
+            transfer(node, request.getString("way"), from, to, request.getInt("round") + "-" + index)
                     .whenCompleteAsync(
                             (cents, failed) -> {
                                 if (failed != null) {
                                     failure.compareAndSet(null, failed);
                                 }
-                                free.release();
+                                permits.release();
                             },
-                            Target.DIRECT);
+                            TargetEntity.DIRECT_EXECUTOR);
         }
-        free.acquire(AT_ONCE);
+        permits.acquire(MAX_IN_FLIGHT);
         while (!node.unanswered(Purse.class).isEmpty()) {
             Thread.sleep(1);
         }
         Throwable failed = failure.get();
         if (failed != null) {
-            throw new IllegalStateException("money did not move: " + failed, failed);
+            throw new IllegalStateException("A transfer failed: " + failed, failed);
         }
-        return Words.none()
-                .with("rate", count / ((System.nanoTime() - beginNanos) / 1e9))
-                .with("cpu", (Machine.cpuNanos() - cpuBefore) / 1e3 / count);
+        return NamedValues.empty()
+                .with("rate", count / ((System.nanoTime() - startNanos) / 1e9))
+                .with("cpu", (HostMachine.processCpuNanos() - cpuBefore) / 1e3 / count);
     }
 
-    private static CompletionStage<Long> one(Node node, String way, String from, String to, String key) {
-        EntityRef<Purse> giver = node.entity(Purse.class, from);
-        EntityRef<Purse> taker = node.entity(Purse.class, to);
-        return switch (way) {
-            case "requests" -> giver.ask(new Purse.Move(-1)).thenCompose(left -> taker.ask(new Purse.Move(1)));
+    private static CompletionStage<Long> transfer(
+            Node node, String method, String from, String to, String idempotencyKey) {
+        EntityRef<Purse> source = node.entity(Purse.class, from);
+        EntityRef<Purse> destination = node.entity(Purse.class, to);
+        return switch (method) {
+            case "requests" ->
+                source.ask(new Purse.Move(-1)).thenCompose(balance -> destination.ask(new Purse.Move(1)));
             case "once" ->
-                giver.once(key + "-out")
+                source.once(idempotencyKey + "-out")
                         .ask(new Purse.Move(-1))
-                        .thenCompose(left -> taker.once(key + "-in").ask(new Purse.Move(1)));
-            case "sends" -> giver.ask(new Purse.Send(to, 1));
-            default -> throw new IllegalArgumentException("money does not move by " + way);
+                        .thenCompose(balance ->
+                                destination.once(idempotencyKey + "-in").ask(new Purse.Move(1)));
+            case "sends" -> source.ask(new Purse.Send(to, 1));
+            default -> throw new IllegalArgumentException("Unknown transfer method [" + method + "]");
         };
     }
 }

@@ -1,14 +1,14 @@
 package dev.muster.benchmarks.failover;
 
-import dev.muster.benchmarks.load.Kind;
-import dev.muster.benchmarks.load.Receiver;
-import dev.muster.benchmarks.load.ShardIds;
-import dev.muster.benchmarks.load.Site;
-import dev.muster.benchmarks.load.Subject;
-import dev.muster.benchmarks.load.Tally;
-import dev.muster.benchmarks.load.Target;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.ArrivalCounters;
+import dev.muster.benchmarks.load.BenchNodeConfig;
+import dev.muster.benchmarks.load.MessageSink;
+import dev.muster.benchmarks.load.ShardEntityIds;
+import dev.muster.benchmarks.load.SubjectKind;
+import dev.muster.benchmarks.load.SubjectNode;
+import dev.muster.benchmarks.load.TargetEntity;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.NamedValues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,84 +23,88 @@ import org.jspecify.annotations.Nullable;
 
 /** A node that may be hit, or asks the entities of one that is. */
 public final class FailoverNode {
-    private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final long ANSWER_SECONDS = 3;
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
+    private static final long LOCATE_TIMEOUT_SECONDS = 3;
 
-    private final Subject subject;
-    private final List<Target> entities;
-    private final NodeExit nodeExit;
-    private @Nullable Caller caller;
+    private final SubjectNode subject;
+    private final List<TargetEntity> entities;
+    private final MemberRemovalObserver removalObserver;
+    private @Nullable ReactivationPoller poller;
 
-    private FailoverNode(Words words) throws Exception {
-        Kind kind = Kind.labelled(words.text("kind"));
-        Site site = Site.of(words);
-        subject = kind.start(site, Receiver.counting(Tally.ofProcess()));
-        entities = ShardIds.oneOfEach(kind, site.shards()).stream()
+    private FailoverNode(NamedValues params) throws Exception {
+        SubjectKind kind = SubjectKind.fromLabel(params.getString("kind"));
+        BenchNodeConfig nodeConfig = BenchNodeConfig.fromParams(params);
+        subject = kind.startNode(nodeConfig, MessageSink.countingOnly(ArrivalCounters.processLocal()));
+        entities = ShardEntityIds.onePerShard(kind, nodeConfig.shards()).stream()
                 .map(subject::target)
                 .toList();
-        nodeExit = NodeExit.of(subject.system());
+        removalObserver = MemberRemovalObserver.subscribe(subject.system());
     }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> new FailoverNode(Words.parse(arguments[0])).commands());
+        ChildCommandServer.serve(() -> new FailoverNode(NamedValues.parse(arguments[0])).commands());
     }
 
-    private Commands commands() {
-        return new Commands()
-                .on("oldest", order -> Words.none().with("address", oldest()))
+    private ChildCommandServer commands() {
+        return new ChildCommandServer()
+                .on("oldest", request -> NamedValues.empty().with("address", oldestMemberAddress()))
                 .on(
                         "count-in",
-                        order -> Words.none()
-                                .with("entities", livingIn(order.number("pid")).size()))
-                .on("follow", order -> {
-                    nodeExit.begin(order.text("address"));
-                    return Words.none();
+                        request -> NamedValues.empty()
+                                .with(
+                                        "entities",
+                                        entitiesInProcess(request.getInt("pid")).size()))
+                .on("follow", request -> {
+                    removalObserver.observeMember(request.getString("address"));
+                    return NamedValues.empty();
                 })
-                .on("learned", order -> nodeExit.read())
-                .on("call", order -> {
-                    caller = new Caller(livingIn(order.number("pid")));
-                    return Words.none();
+                .on("learned", request -> removalObserver.awaitRemoval())
+                .on("call", request -> {
+                    poller = new ReactivationPoller(entitiesInProcess(request.getInt("pid")));
+                    return NamedValues.empty();
                 })
-                .on("answers", order -> answers());
+                .on("answers", request -> awaitReactivations());
     }
 
-    private Words answers() throws Exception {
-        if (caller == null) {
-            throw new IllegalStateException("nobody is called");
+    private NamedValues awaitReactivations() throws Exception {
+        if (poller == null) {
+            throw new IllegalStateException("No entities are being polled; send the call command first");
         }
-        try (Caller calling = caller) {
-            List<Caller.Answer> answers = calling.answers(LIMIT);
-            return Words.none()
-                    .with("owned", joined(answers, Caller.Answer::sinceNanos))
-                    .with("answered", joined(answers, Caller.Answer::answeredNanos));
+        try (ReactivationPoller activePoller = poller) {
+            List<ReactivationPoller.Reactivation> reactivations = activePoller.awaitReactivations(COMMAND_TIMEOUT);
+            return NamedValues.empty()
+                    .with("owned", joinTimestamps(reactivations, ReactivationPoller.Reactivation::activatedNanos))
+                    .with("answered", joinTimestamps(reactivations, ReactivationPoller.Reactivation::repliedNanos));
         }
     }
 
-    private static String joined(List<Caller.Answer> answers, ToLongFunction<Caller.Answer> instant) {
-        return answers.stream()
-                .map(answer -> Long.toString(instant.applyAsLong(answer)))
+    private static String joinTimestamps(
+            List<ReactivationPoller.Reactivation> reactivations,
+            ToLongFunction<ReactivationPoller.Reactivation> timestampOf) {
+        return reactivations.stream()
+                .map(reactivation -> Long.toString(timestampOf.applyAsLong(reactivation)))
                 .collect(Collectors.joining(","));
     }
 
     /** While shards move, Pekko loses some questions: who does not answer soon does not count. */
-    private List<Target> livingIn(long pid) {
-        List<CompletableFuture<Boolean>> found = new ArrayList<>();
-        entities.forEach(entity -> found.add(entity.locate()
+    private List<TargetEntity> entitiesInProcess(long pid) {
+        List<CompletableFuture<Boolean>> isHosted = new ArrayList<>();
+        entities.forEach(entity -> isHosted.add(entity.askProcessId()
                 .toCompletableFuture()
                 .copy()
-                .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
-                .handle((there, failure) -> failure == null && (long) there == pid)));
-        List<Target> there = new ArrayList<>();
+                .orTimeout(LOCATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .handle((hostPid, failure) -> failure == null && (long) hostPid == pid)));
+        List<TargetEntity> hosted = new ArrayList<>();
         for (int index = 0; index < entities.size(); index++) {
-            if (found.get(index).join()) {
-                there.add(entities.get(index));
+            if (isHosted.get(index).join()) {
+                hosted.add(entities.get(index));
             }
         }
-        return there;
+        return hosted;
     }
 
-    private List<Member> members() {
+    private List<Member> upMembers() {
         List<Member> up = new ArrayList<>();
         Cluster.get(subject.system()).state().getMembers().forEach(member -> {
             if (member.status().equals(MemberStatus.up())) {
@@ -110,9 +114,9 @@ public final class FailoverNode {
         return up;
     }
 
-    private String oldest() {
-        Member oldest = members().get(0);
-        for (Member member : members()) {
+    private String oldestMemberAddress() {
+        Member oldest = upMembers().get(0);
+        for (Member member : upMembers()) {
             oldest = member.isOlderThan(oldest) ? member : oldest;
         }
         return oldest.address().getHost().orElseThrow() + ":"

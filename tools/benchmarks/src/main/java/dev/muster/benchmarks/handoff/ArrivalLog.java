@@ -1,6 +1,6 @@
 package dev.muster.benchmarks.handoff;
 
-import dev.muster.benchmarks.load.Receiver;
+import dev.muster.benchmarks.load.MessageSink;
 import java.io.IOException;
 import java.nio.LongBuffer;
 import java.nio.MappedByteBuffer;
@@ -14,12 +14,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** What the entities of one process get, in a file that the parent reads when the process has gone. Thread safe. */
-final class ArrivalLog implements Receiver.Notes {
-    private static final int MOST = 3_000_000;
-    private static final int LONGS = 5;
+final class ArrivalLog implements MessageSink.ArrivalListener {
+    private static final int MAX_RECORDS = 3_000_000;
+    private static final int LONGS_PER_RECORD = 5;
 
     private final LongBuffer records;
-    private final AtomicInteger next = new AtomicInteger();
+    private final AtomicInteger nextRecord = new AtomicInteger();
     private final Set<Integer> entities = ConcurrentHashMap.newKeySet();
 
     private ArrivalLog(LongBuffer records) {
@@ -27,10 +27,11 @@ final class ArrivalLog implements Receiver.Notes {
     }
 
     /** Begins a log in a file of that name, which must not exist. */
-    static ArrivalLog begin(Path file) throws IOException {
+    static ArrivalLog create(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            MappedByteBuffer mapped = channel.map(FileChannel.MapMode.READ_WRITE, 0, (long) MOST * LONGS * Long.BYTES);
+            MappedByteBuffer mapped =
+                    channel.map(FileChannel.MapMode.READ_WRITE, 0, (long) MAX_RECORDS * LONGS_PER_RECORD * Long.BYTES);
             return new ArrivalLog(mapped.asLongBuffer());
         }
     }
@@ -41,14 +42,14 @@ final class ArrivalLog implements Receiver.Notes {
             LongBuffer records = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size())
                     .asLongBuffer();
             List<Arrival> arrivals = new ArrayList<>();
-            for (int at = 0; at < records.capacity(); at += LONGS) {
-                if (records.get(at + 4) != 0) {
+            for (int offset = 0; offset < records.capacity(); offset += LONGS_PER_RECORD) {
+                if (records.get(offset + 4) != 0) {
                     arrivals.add(new Arrival(
-                            (int) records.get(at),
-                            (int) records.get(at + 1),
-                            records.get(at + 2),
-                            records.get(at + 3),
-                            records.get(at + 4)));
+                            (int) records.get(offset),
+                            (int) records.get(offset + 1),
+                            records.get(offset + 2),
+                            records.get(offset + 3),
+                            records.get(offset + 4)));
                 }
             }
             return arrivals;
@@ -56,29 +57,29 @@ final class ArrivalLog implements Receiver.Notes {
     }
 
     @Override
-    public void arrived(String id, long sender, long sequence, long sentNanos) {
-        int record = next.getAndIncrement();
-        if (record >= MOST) {
+    public void onArrival(String id, long sender, long sequence, long sentNanos) {
+        int record = nextRecord.getAndIncrement();
+        if (record >= MAX_RECORDS) {
             throw new IllegalStateException(
-                    "more than " + MOST + " messages arrived; send fewer, or for a shorter time");
+                    "More than " + MAX_RECORDS + " messages arrived; lower the rate or shorten the run");
         }
         int entity = Integer.parseInt(id, 1, id.length(), 10);
-        int at = record * LONGS;
-        records.put(at, sender);
-        records.put(at + 1, entity);
-        records.put(at + 2, sequence);
-        records.put(at + 3, sentNanos);
-        records.put(at + 4, System.nanoTime());
+        int offset = record * LONGS_PER_RECORD;
+        records.put(offset, sender);
+        records.put(offset + 1, entity);
+        records.put(offset + 2, sequence);
+        records.put(offset + 3, sentNanos);
+        records.put(offset + 4, System.nanoTime());
         entities.add(entity);
     }
 
     /** How many messages have arrived. */
-    int count() {
-        return next.get();
+    int messageCount() {
+        return nextRecord.get();
     }
 
     /** How many different entities have got one. */
-    int entities() {
+    int distinctEntityCount() {
         return entities.size();
     }
 }

@@ -1,14 +1,14 @@
 package dev.muster.benchmarks.handoff;
 
-import dev.muster.benchmarks.load.DeadLetters;
-import dev.muster.benchmarks.load.Kind;
-import dev.muster.benchmarks.load.Receiver;
-import dev.muster.benchmarks.load.Senders;
-import dev.muster.benchmarks.load.Site;
-import dev.muster.benchmarks.load.Subject;
-import dev.muster.benchmarks.load.Tally;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.ArrivalCounters;
+import dev.muster.benchmarks.load.BenchNodeConfig;
+import dev.muster.benchmarks.load.DeadLetterCounter;
+import dev.muster.benchmarks.load.LoadGenerator;
+import dev.muster.benchmarks.load.MessageSink;
+import dev.muster.benchmarks.load.SubjectKind;
+import dev.muster.benchmarks.load.SubjectNode;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
@@ -16,67 +16,78 @@ import org.jspecify.annotations.Nullable;
 
 /** A node whose entities log what they get; it may send, and it may leave. */
 public final class HandOffNode {
-    private final Path folder;
-    private final Subject subject;
+    private final Path directory;
+    private final SubjectNode subject;
     private final ArrivalLog log;
-    private final DeadLetters dead;
-    private final Senders entities;
-    private final AtomicReference<@Nullable NumberedSenders> sending = new AtomicReference<>();
+    private final DeadLetterCounter deadLetters;
+    private final LoadGenerator generator;
+    private final AtomicReference<@Nullable NumberedSenders> activeSenders = new AtomicReference<>();
 
-    private HandOffNode(Words words) throws IOException {
-        folder = Path.of(words.text("folder"));
-        log = ArrivalLog.begin(arrivals(folder, ProcessHandle.current().pid()));
-        subject = Kind.labelled(words.text("kind")).start(Site.of(words), new Receiver(Tally.ofProcess(), log));
-        dead = DeadLetters.of(subject.system());
-        entities = new Senders(subject, Tally.ofProcess());
+    private HandOffNode(NamedValues params) throws IOException {
+        directory = Path.of(params.getString("folder"));
+        log = ArrivalLog.create(
+                arrivalLogFile(directory, ProcessHandle.current().pid()));
+        subject = SubjectKind.fromLabel(params.getString("kind"))
+                .startNode(BenchNodeConfig.fromParams(params), new MessageSink(ArrivalCounters.processLocal(), log));
+        deadLetters = DeadLetterCounter.subscribe(subject.system());
+        generator = new LoadGenerator(subject, ArrivalCounters.processLocal());
     }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> new HandOffNode(Words.parse(arguments[0])).commands());
+        ChildCommandServer.serve(() -> new HandOffNode(NamedValues.parse(arguments[0])).commands());
     }
 
     /** Where a process logs what its entities get. */
-    static Path arrivals(Path folder, long pid) {
-        return folder.resolve("arrivals-" + pid);
+    static Path arrivalLogFile(Path directory, long pid) {
+        return directory.resolve("arrivals-" + pid);
     }
 
     /** Where the sending process says what it has sent. */
-    static Path sent(Path folder) {
-        return folder.resolve("sent");
+    static Path sentCountsFile(Path directory) {
+        return directory.resolve("sent");
     }
 
-    private Commands commands() {
-        return new Commands()
-                .on("prepare", order -> {
-                    entities.prepare(order.number("entities"));
-                    return Words.none();
+    private ChildCommandServer commands() {
+        return new ChildCommandServer()
+                .on("prepare", request -> {
+                    generator.prepareEntities(request.getInt("entities"));
+                    return NamedValues.empty();
                 })
-                .on("count-not-in", order -> Words.none().with("others", entities.countNotIn(order.number("pid"))))
-                .on("send", order -> {
-                    sending.set(
-                            NumberedSenders.start(entities.targets(), order.number("senders"), order.number("rate")));
-                    return Words.none();
+                .on(
+                        "count-not-in",
+                        request -> NamedValues.empty()
+                                .with("others", generator.countEntitiesOutsideProcess(request.getInt("pid"))))
+                .on("send", request -> {
+                    activeSenders.set(NumberedSenders.start(
+                            generator.targets(), request.getInt("senders"), request.getInt("rate")));
+                    return NamedValues.empty();
                 })
-                .on("stop", order -> stop())
-                .on("leave", order -> leave())
+                .on("stop", request -> stopSending())
+                .on("leave", request -> timeLeave())
                 .on(
                         "arrived",
-                        order -> Words.none().with("messages", log.count()).with("entities", log.entities()))
-                .on("dead", order -> Words.none().with("dead", dead.count()).with("last", dead.last()));
+                        request -> NamedValues.empty()
+                                .with("messages", log.messageCount())
+                                .with("entities", log.distinctEntityCount()))
+                .on(
+                        "dead",
+                        request -> NamedValues.empty()
+                                .with("dead", deadLetters.count())
+                                .with("last", deadLetters.lastDescription()));
     }
 
-    private Words leave() {
-        long beginNanos = System.nanoTime();
+    private NamedValues timeLeave() {
+        long startNanos = System.nanoTime();
         subject.leave();
-        return Words.none().with("seconds", (System.nanoTime() - beginNanos) / 1e9);
+        return NamedValues.empty().with("seconds", (System.nanoTime() - startNanos) / 1e9);
     }
 
-    private Words stop() throws IOException, InterruptedException {
-        NumberedSenders senders = sending.get();
+    private NamedValues stopSending() throws IOException, InterruptedException {
+        NumberedSenders senders = activeSenders.get();
         if (senders == null) {
-            throw new IllegalStateException("nothing is being sent");
+            throw new IllegalStateException("No senders are running; send the send command first");
         }
-        return senders.stop(sent(folder));
+        return senders.stop(sentCountsFile(directory));
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.benchmarks.handoff;
 
-import dev.muster.benchmarks.load.Target;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.TargetEntity;
+import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.sharding.EntityException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,25 +18,25 @@ import java.util.concurrent.locks.LockSupport;
  * not wait for anything: what is lost must not slow them down.
  */
 final class NumberedSenders {
-    private final Target[] targets;
+    private final TargetEntity[] targets;
     private final long periodNanos;
     private final long[][] sent;
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final List<Thread> threads = new ArrayList<>();
 
-    private NumberedSenders(Target[] targets, int senders, long periodNanos) {
+    private NumberedSenders(TargetEntity[] targets, int senders, long periodNanos) {
         this.targets = targets;
         this.periodNanos = periodNanos;
         this.sent = new long[senders][targets.length];
     }
 
-    /** Starts {@code senders} threads that together send {@code rate} messages a second. */
-    static NumberedSenders start(Target[] targets, int senders, int rate) {
-        NumberedSenders all = new NumberedSenders(targets, senders, 1_000_000_000L * senders / rate);
+    /** Starts {@code senders} threads that together send {@code messagesPerSecond} messages a second. */
+    static NumberedSenders start(TargetEntity[] targets, int senders, int messagesPerSecond) {
+        NumberedSenders all = new NumberedSenders(targets, senders, 1_000_000_000L * senders / messagesPerSecond);
         for (int number = 0; number < senders; number++) {
             int sender = number;
-            Thread thread = new Thread(() -> all.send(sender), "sender " + number);
+            Thread thread = new Thread(() -> all.sendUntilStopped(sender), "sender " + number);
             thread.setDaemon(true);
             all.threads.add(thread);
             thread.start();
@@ -45,48 +45,50 @@ final class NumberedSenders {
     }
 
     /** Stops them and writes how many messages went from each to each entity. */
-    Words stop(Path file) throws IOException, InterruptedException {
+    NamedValues stop(Path file) throws IOException, InterruptedException {
         stopped.set(true);
         for (Thread thread : threads) {
             thread.join(30_000);
             if (thread.isAlive()) {
-                throw new IllegalStateException("[" + thread.getName() + "] does not stop");
+                throw new IllegalStateException("Thread [" + thread.getName() + "] did not stop within 30 s");
             }
         }
         ByteBuffer counts = ByteBuffer.allocate(Long.BYTES * threads.size() * targets.length);
-        for (long[] each : sent) {
-            for (long count : each) {
+        for (long[] senderCounts : sent) {
+            for (long count : senderCounts) {
                 counts.putLong(count);
             }
         }
         Files.write(file, counts.array());
-        return Words.none().with("refused", refused.get());
+        return NamedValues.empty().with("refused", rejected.get());
     }
 
     /** What {@link #stop} wrote. */
-    static long[][] read(Path file, int senders, int entities) throws IOException {
+    static long[][] readSentCounts(Path file, int senders, int entities) throws IOException {
         ByteBuffer counts = ByteBuffer.wrap(Files.readAllBytes(file));
         long[][] sent = new long[senders][entities];
-        for (long[] each : sent) {
+        for (long[] senderCounts : sent) {
             for (int entity = 0; entity < entities; entity++) {
-                each[entity] = counts.getLong();
+                senderCounts[entity] = counts.getLong();
             }
         }
         return sent;
     }
 
-    private void send(int sender) {
+    private void sendUntilStopped(int sender) {
         long dueNanos = System.nanoTime();
         int entity = 0;
         while (!stopped.get()) {
-            for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
-                LockSupport.parkNanos(left);
+            for (long remainingNanos = dueNanos - System.nanoTime();
+                    remainingNanos > 0;
+                    remainingNanos = dueNanos - System.nanoTime()) {
+                LockSupport.parkNanos(remainingNanos);
             }
             try {
-                targets[entity].note(sender, sent[sender][entity] + 1, System.nanoTime());
+                targets[entity].tellNumbered(sender, sent[sender][entity] + 1, System.nanoTime());
                 sent[sender][entity]++;
-            } catch (EntityException refusal) {
-                refused.incrementAndGet();
+            } catch (EntityException rejection) {
+                rejected.incrementAndGet();
             }
             entity = entity + 1 == targets.length ? 0 : entity + 1;
             dueNanos += periodNanos;

@@ -7,27 +7,27 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.pattern.Patterns;
 
 /** Actors without sharding, on the node that sends: the upper bound. */
-final class BareSubject implements Subject {
+final class BareSubject implements SubjectNode {
     private final ActorSystem system;
-    private final Receiver receiver;
+    private final MessageSink sink;
 
-    private BareSubject(ActorSystem system, Receiver receiver) {
+    private BareSubject(ActorSystem system, MessageSink sink) {
         this.system = system;
-        this.receiver = receiver;
+        this.sink = sink;
     }
 
-    static BareSubject start(Site site, Receiver receiver) {
-        return new BareSubject(PekkoSystem.start(site), receiver);
-    }
-
-    @Override
-    public Target target(String id) {
-        return new Reached(system.actorOf(PekkoCounter.classic(receiver), id));
+    static BareSubject start(BenchNodeConfig nodeConfig, MessageSink sink) {
+        return new BareSubject(StockPekkoNode.start(nodeConfig), sink);
     }
 
     @Override
-    public CompletionStage<?> touch(String id) {
-        return asked(system.actorOf(PekkoCounter.classic(receiver), id), new Letter.Touch(), PATIENCE);
+    public TargetEntity target(String id) {
+        return new ActorTarget(system.actorOf(PekkoCounter.classicProps(sink), id));
+    }
+
+    @Override
+    public CompletionStage<?> askMinimalEntity(String id) {
+        return askActor(system.actorOf(PekkoCounter.classicProps(sink), id), new PekkoMessage.Touch(), ASK_TIMEOUT);
     }
 
     @Override
@@ -37,37 +37,37 @@ final class BareSubject implements Subject {
 
     @Override
     public void leave() {
-        PekkoSystem.leave(system);
+        StockPekkoNode.leave(system);
     }
 
-    private static CompletionStage<?> asked(ActorRef actor, Letter question, Duration patience) {
-        return Patterns.ask(actor, question, patience);
+    private static CompletionStage<?> askActor(ActorRef actor, PekkoMessage request, Duration timeout) {
+        return Patterns.ask(actor, request, timeout);
     }
 
-    private record Reached(ActorRef actor) implements Target {
+    private record ActorTarget(ActorRef actor) implements TargetEntity {
         @Override
-        public void add(long sender, long sequence) {
-            actor.tell(new Letter.Add(sender, sequence), ActorRef.noSender());
+        public void tellAdd(long sender, long sequence) {
+            actor.tell(new PekkoMessage.Add(sender, sequence), ActorRef.noSender());
         }
 
         @Override
-        public void note(long sender, long sequence, long sentNanos) {
-            actor.tell(new Letter.Note(sender, sequence, sentNanos), ActorRef.noSender());
+        public void tellNumbered(long sender, long sequence, long sentNanos) {
+            actor.tell(new PekkoMessage.Note(sender, sequence, sentNanos), ActorRef.noSender());
         }
 
         @Override
         public CompletionStage<?> ask(long sender, long sequence) {
-            return asked(actor, new Letter.Ask(sender, sequence), PATIENCE);
+            return askActor(actor, new PekkoMessage.Ask(sender, sequence), ASK_TIMEOUT);
         }
 
         @Override
-        public CompletionStage<?> locate() {
-            return asked(actor, new Letter.Locate(), PATIENCE);
+        public CompletionStage<?> askProcessId() {
+            return askActor(actor, new PekkoMessage.Locate(), ASK_TIMEOUT);
         }
 
         @Override
-        public CompletionStage<?> since(Duration patience) {
-            return asked(actor, new Letter.Since(), patience);
+        public CompletionStage<?> askActivationNanos(Duration timeout) {
+            return askActor(actor, new PekkoMessage.Since(), timeout);
         }
     }
 }

@@ -10,7 +10,7 @@ import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.pattern.Patterns;
 
 /** Pekko's classic shard region. */
-final class ClassicSubject implements Subject {
+final class ClassicSubject implements SubjectNode {
     private final ActorSystem system;
     private final ActorRef region;
 
@@ -19,25 +19,25 @@ final class ClassicSubject implements Subject {
         this.region = region;
     }
 
-    static ClassicSubject start(Site site, Receiver receiver) {
-        ActorSystem system = PekkoSystem.start(site);
+    static ClassicSubject start(BenchNodeConfig nodeConfig, MessageSink sink) {
+        ActorSystem system = StockPekkoNode.start(nodeConfig);
         ActorRef region = ClusterSharding.get(system)
                 .start(
                         "Counter",
-                        PekkoCounter.classic(receiver),
+                        PekkoCounter.classicProps(sink),
                         ClusterShardingSettings.create(system),
-                        new ById(site.shards()));
+                        new EnvelopeExtractor(nodeConfig.shards()));
         return new ClassicSubject(system, region);
     }
 
     @Override
-    public Target target(String id) {
-        return new Reached(region, id);
+    public TargetEntity target(String id) {
+        return new RegionTarget(region, id);
     }
 
     @Override
-    public CompletionStage<?> touch(String id) {
-        return asked(region, id, new Letter.Touch(), PATIENCE);
+    public CompletionStage<?> askMinimalEntity(String id) {
+        return askEntity(region, id, new PekkoMessage.Touch(), ASK_TIMEOUT);
     }
 
     @Override
@@ -47,53 +47,56 @@ final class ClassicSubject implements Subject {
 
     @Override
     public void leave() {
-        PekkoSystem.leave(system);
+        StockPekkoNode.leave(system);
     }
 
-    private static CompletionStage<?> asked(ActorRef region, String id, Letter question, Duration patience) {
-        return Patterns.ask(region, new Letter.Addressed(id, question), patience);
+    private static CompletionStage<?> askEntity(ActorRef region, String id, PekkoMessage request, Duration timeout) {
+        return Patterns.ask(region, new PekkoMessage.ShardEnvelope(id, request), timeout);
     }
 
-    private static final class ById extends ShardRegion.HashCodeMessageExtractor {
-        ById(int shards) {
+    private static final class EnvelopeExtractor extends ShardRegion.HashCodeMessageExtractor {
+        EnvelopeExtractor(int shards) {
             super(shards);
         }
 
         @Override
         public String entityId(Object message) {
-            return ((Letter.Addressed) message).id();
+            return ((PekkoMessage.ShardEnvelope) message).id();
         }
 
         @Override
         public Object entityMessage(Object message) {
-            return ((Letter.Addressed) message).letter();
+            return ((PekkoMessage.ShardEnvelope) message).pekkoMessage();
         }
     }
 
-    private record Reached(ActorRef region, String id) implements Target {
+    private record RegionTarget(ActorRef region, String id) implements TargetEntity {
         @Override
-        public void add(long sender, long sequence) {
-            region.tell(new Letter.Addressed(id, new Letter.Add(sender, sequence)), ActorRef.noSender());
+        public void tellAdd(long sender, long sequence) {
+            region.tell(
+                    new PekkoMessage.ShardEnvelope(id, new PekkoMessage.Add(sender, sequence)), ActorRef.noSender());
         }
 
         @Override
-        public void note(long sender, long sequence, long sentNanos) {
-            region.tell(new Letter.Addressed(id, new Letter.Note(sender, sequence, sentNanos)), ActorRef.noSender());
+        public void tellNumbered(long sender, long sequence, long sentNanos) {
+            region.tell(
+                    new PekkoMessage.ShardEnvelope(id, new PekkoMessage.Note(sender, sequence, sentNanos)),
+                    ActorRef.noSender());
         }
 
         @Override
         public CompletionStage<?> ask(long sender, long sequence) {
-            return asked(region, id, new Letter.Ask(sender, sequence), PATIENCE);
+            return askEntity(region, id, new PekkoMessage.Ask(sender, sequence), ASK_TIMEOUT);
         }
 
         @Override
-        public CompletionStage<?> locate() {
-            return asked(region, id, new Letter.Locate(), PATIENCE);
+        public CompletionStage<?> askProcessId() {
+            return askEntity(region, id, new PekkoMessage.Locate(), ASK_TIMEOUT);
         }
 
         @Override
-        public CompletionStage<?> since(Duration patience) {
-            return asked(region, id, new Letter.Since(), patience);
+        public CompletionStage<?> askActivationNanos(Duration timeout) {
+            return askEntity(region, id, new PekkoMessage.Since(), timeout);
         }
     }
 }

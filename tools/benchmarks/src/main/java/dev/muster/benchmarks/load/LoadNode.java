@@ -1,8 +1,8 @@
 package dev.muster.benchmarks.load;
 
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,46 +10,54 @@ import java.time.Duration;
 /** A node under load: counts what arrives, and sends when it is told to. */
 public final class LoadNode {
     /** The file in the crew's folder by which its nodes share their counts. */
-    private static final String COUNTS = "counts";
+    private static final String COUNTERS_FILE = "counts";
 
     private LoadNode() {}
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> commands(Words.parse(arguments[0])));
+        ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }
 
-    private static Commands commands(Words words) throws IOException {
-        Tally tally = Tally.shared(Path.of(words.text("folder")).resolve(COUNTS));
-        Subject subject = Kind.labelled(words.text("kind")).start(Site.of(words), Receiver.counting(tally));
-        DeadLetters dead = DeadLetters.of(subject.system());
-        Senders senders = new Senders(subject, tally);
-        return new Commands()
-                .on("prepare", order -> {
-                    senders.prepare(order.number("entities"));
-                    return Words.none();
+    private static ChildCommandServer commands(NamedValues params) throws IOException {
+        ArrivalCounters counters = ArrivalCounters.sharedThroughFile(
+                Path.of(params.getString("folder")).resolve(COUNTERS_FILE));
+        SubjectNode subject = SubjectKind.fromLabel(params.getString("kind"))
+                .startNode(BenchNodeConfig.fromParams(params), MessageSink.countingOnly(counters));
+        DeadLetterCounter deadLetters = DeadLetterCounter.subscribe(subject.system());
+        LoadGenerator generator = new LoadGenerator(subject, counters);
+        return new ChildCommandServer()
+                .on("prepare", request -> {
+                    generator.prepareEntities(request.getInt("entities"));
+                    return NamedValues.empty();
                 })
                 .on(
                         "prepare-in",
-                        order -> Words.none()
-                                .with("others", senders.prepareIn(order.number("pid"), order.number("entities"))))
-                .on("count-not-in", order -> Words.none().with("others", senders.countNotIn(order.number("pid"))))
-                .on("load", order -> senders.run(Load.of(order)))
-                .on("pace", order -> pace(senders.targets(), order))
+                        request -> NamedValues.empty()
+                                .with(
+                                        "others",
+                                        generator.prepareEntitiesInProcess(
+                                                request.getInt("pid"), request.getInt("entities"))))
+                .on(
+                        "count-not-in",
+                        request -> NamedValues.empty()
+                                .with("others", generator.countEntitiesOutsideProcess(request.getInt("pid"))))
+                .on("load", request -> generator.run(LoadSpec.fromParams(request)))
+                .on("pace", request -> askAtFixedRate(generator.targets(), request))
                 .on(
                         "cost",
-                        order -> Words.none()
-                                .with("cpu", Machine.cpuNanos())
-                                .with("dead", dead.count())
-                                .with("last", dead.last()));
+                        request -> NamedValues.empty()
+                                .with("cpu", HostMachine.processCpuNanos())
+                                .with("dead", deadLetters.count())
+                                .with("last", deadLetters.lastDescription()));
     }
 
-    private static Words pace(Target[] targets, Words order) throws InterruptedException {
-        Words found = new Pace(number -> targets[(int) (number % targets.length)].ask(0, number))
-                .run(order.value("rate"), Duration.ofMillis(order.number("millis")));
-        if (found.number("failed") > 0) {
-            throw new IllegalStateException(found.text("failed") + " asks failed");
+    private static NamedValues askAtFixedRate(TargetEntity[] targets, NamedValues request) throws InterruptedException {
+        NamedValues result = new FixedRateLoad(number -> targets[(int) (number % targets.length)].ask(0, number))
+                .run(request.getDouble("rate"), Duration.ofMillis(request.getInt("millis")));
+        if (result.getInt("failed") > 0) {
+            throw new IllegalStateException(result.getString("failed") + " asks failed");
         }
-        return found;
+        return result;
     }
 }

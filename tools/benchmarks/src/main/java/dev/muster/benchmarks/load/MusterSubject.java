@@ -8,9 +8,9 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorSystem;
 
 /** Muster, through its public API and with its defaults, but for how many entities may be in memory. */
-final class MusterSubject implements Subject {
+final class MusterSubject implements SubjectNode {
     /** Pekko keeps as many as come. */
-    private static final int MOST_ENTITIES = 10_000_000;
+    private static final int MAX_ENTITIES = 10_000_000;
 
     private final Node node;
 
@@ -18,28 +18,34 @@ final class MusterSubject implements Subject {
         this.node = node;
     }
 
-    static MusterSubject start(Site site, Receiver receiver) {
+    static MusterSubject start(BenchNodeConfig nodeConfig, MessageSink sink) {
         EntitySettings settings =
-                EntitySettings.defaults().withAskTimeout(PATIENCE).withCapacity(MOST_ENTITIES);
+                EntitySettings.defaults().withAskTimeout(ASK_TIMEOUT).withCapacity(MAX_ENTITIES);
         return new MusterSubject(Node.named("bench")
-                .host(site.place().host())
-                .port(site.place().port())
-                .seeds(site.seed().address())
-                .shards(site.shards())
-                .data(site.data())
-                .entity(Counter.class, () -> new Counter(receiver), settings.withPassivateAfter(Site.NEVER))
-                .entity(Blank.class, Blank::new, settings.withPassivateAfter(site.passivateAfter()))
+                .host(nodeConfig.endpoint().host())
+                .port(nodeConfig.endpoint().port())
+                .seeds(nodeConfig.seed().address())
+                .shards(nodeConfig.shards())
+                .data(nodeConfig.dataDirectory())
+                .entity(
+                        CounterEntity.class,
+                        () -> new CounterEntity(sink),
+                        settings.withPassivateAfter(BenchNodeConfig.NO_PASSIVATION))
+                .entity(
+                        MinimalEntity.class,
+                        MinimalEntity::new,
+                        settings.withPassivateAfter(nodeConfig.passivateAfter()))
                 .start());
     }
 
     @Override
-    public Target target(String id) {
-        return new Reached(node.entity(Counter.class, id));
+    public TargetEntity target(String id) {
+        return new EntityRefTarget(node.entity(CounterEntity.class, id));
     }
 
     @Override
-    public CompletionStage<?> touch(String id) {
-        return node.entity(Blank.class, id).ask(new Blank.Touch());
+    public CompletionStage<?> askMinimalEntity(String id) {
+        return node.entity(MinimalEntity.class, id).ask(new MinimalEntity.Touch());
     }
 
     @Override
@@ -52,30 +58,30 @@ final class MusterSubject implements Subject {
         node.close();
     }
 
-    private record Reached(EntityRef<Counter> entity) implements Target {
+    private record EntityRefTarget(EntityRef<CounterEntity> entity) implements TargetEntity {
         @Override
-        public void add(long sender, long sequence) {
-            entity.tell(new Counter.Add(sender, sequence));
+        public void tellAdd(long sender, long sequence) {
+            entity.tell(new CounterEntity.Add(sender, sequence));
         }
 
         @Override
-        public void note(long sender, long sequence, long sentNanos) {
-            entity.tell(new Counter.Note(sender, sequence, sentNanos));
+        public void tellNumbered(long sender, long sequence, long sentNanos) {
+            entity.tell(new CounterEntity.Note(sender, sequence, sentNanos));
         }
 
         @Override
         public CompletionStage<?> ask(long sender, long sequence) {
-            return entity.ask(new Counter.Ask(sender, sequence));
+            return entity.ask(new CounterEntity.Ask(sender, sequence));
         }
 
         @Override
-        public CompletionStage<?> locate() {
-            return entity.ask(new Counter.Locate());
+        public CompletionStage<?> askProcessId() {
+            return entity.ask(new CounterEntity.Locate());
         }
 
         @Override
-        public CompletionStage<?> since(Duration patience) {
-            return entity.ask(new Counter.Since(), patience);
+        public CompletionStage<?> askActivationNanos(Duration timeout) {
+            return entity.ask(new CounterEntity.Since(), timeout);
         }
     }
 }

@@ -6,65 +6,66 @@ import org.apache.pekko.actor.UntypedAbstractActor;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** The entity under load on the Pekko side, typed and classic: does what {@link Counter} and {@link Blank} do. */
+/** The entity under load on the Pekko side, typed and classic: does what {@link CounterEntity} and {@link MinimalEntity} do. */
 final class PekkoCounter {
     private final String id;
-    private final Receiver receiver;
-    private final long sinceNanos = System.nanoTime();
+    private final MessageSink sink;
+    private final long activatedNanos = System.nanoTime();
     private long total;
 
-    private PekkoCounter(String id, Receiver receiver) {
+    private PekkoCounter(String id, MessageSink sink) {
         this.id = id;
-        this.receiver = receiver;
+        this.sink = sink;
     }
 
-    /** As a typed behaviour: the leanest kind there is. */
-    static Behavior<Letter> typed(String id, Receiver receiver) {
-        PekkoCounter counter = new PekkoCounter(id, receiver);
-        return Behaviors.receiveMessage(letter -> {
-            if (letter instanceof Letter.Asked asked) {
-                counter.receive(asked.question(), total -> asked.replyTo().tell(total));
+    /** As a typed behavior: the leanest kind there is. */
+    static Behavior<PekkoMessage> typedBehavior(String id, MessageSink sink) {
+        PekkoCounter counter = new PekkoCounter(id, sink);
+        return Behaviors.receiveMessage(message -> {
+            if (message instanceof PekkoMessage.TypedRequest typedRequest) {
+                counter.receive(
+                        typedRequest.request(), total -> typedRequest.replyTo().tell(total));
             } else {
-                counter.receive(letter, total -> {});
+                counter.receive(message, total -> {});
             }
             return Behaviors.same();
         });
     }
 
     /** As a classic actor: the leanest kind there is. */
-    static Props classic(Receiver receiver) {
-        return Props.create(Classic.class, () -> new Classic(receiver));
+    static Props classicProps(MessageSink sink) {
+        return Props.create(ClassicActor.class, () -> new ClassicActor(sink));
     }
 
-    private void receive(Letter letter, LongConsumer answer) {
-        if (letter instanceof Letter.Add add) {
+    private void receive(PekkoMessage message, LongConsumer reply) {
+        if (message instanceof PekkoMessage.Add add) {
             total++;
-            receiver.tally().count(add.sender());
-        } else if (letter instanceof Letter.Ask || letter instanceof Letter.Touch) {
+            sink.counters().increment(add.sender());
+        } else if (message instanceof PekkoMessage.Ask || message instanceof PekkoMessage.Touch) {
             total++;
-            answer.accept(total);
-        } else if (letter instanceof Letter.Note note) {
+            reply.accept(total);
+        } else if (message instanceof PekkoMessage.Note note) {
             total++;
-            receiver.notes().arrived(id, note.sender(), note.sequence(), note.sentNanos());
-        } else if (letter instanceof Letter.Locate) {
-            answer.accept(ProcessHandle.current().pid());
-        } else if (letter instanceof Letter.Since) {
-            answer.accept(sinceNanos);
+            sink.arrivalListener().onArrival(id, note.sender(), note.sequence(), note.sentNanos());
+        } else if (message instanceof PekkoMessage.Locate) {
+            reply.accept(ProcessHandle.current().pid());
+        } else if (message instanceof PekkoMessage.Since) {
+            reply.accept(activatedNanos);
         } else {
-            throw new AssertionError("unhandled " + letter);
+            throw new AssertionError("unhandled " + message);
         }
     }
 
-    private static final class Classic extends UntypedAbstractActor {
+    private static final class ClassicActor extends UntypedAbstractActor {
         private final PekkoCounter counter;
 
-        Classic(Receiver receiver) {
-            counter = new PekkoCounter(self().path().name(), receiver);
+        ClassicActor(MessageSink sink) {
+            counter = new PekkoCounter(self().path().name(), sink);
         }
 
         @Override
-        public void onReceive(Object letter) {
-            counter.receive((Letter) letter, total -> sender().tell(total, self()));
+        public void onReceive(Object message) {
+            counter.receive((PekkoMessage) message, total -> sender().tell(total, self()));
         }
     }
 }

@@ -11,8 +11,8 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.EntityRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 
 /** Pekko's typed {@code EntityRef}. */
-final class TypedSubject implements Subject {
-    private static final EntityTypeKey<Letter> KEY = EntityTypeKey.create(Letter.class, "Counter");
+final class TypedSubject implements SubjectNode {
+    private static final EntityTypeKey<PekkoMessage> KEY = EntityTypeKey.create(PekkoMessage.class, "Counter");
 
     private final ActorSystem system;
     private final ClusterSharding sharding;
@@ -22,21 +22,21 @@ final class TypedSubject implements Subject {
         this.sharding = sharding;
     }
 
-    static TypedSubject start(Site site, Receiver receiver) {
-        ActorSystem system = PekkoSystem.start(site);
+    static TypedSubject start(BenchNodeConfig nodeConfig, MessageSink sink) {
+        ActorSystem system = StockPekkoNode.start(nodeConfig);
         ClusterSharding sharding = ClusterSharding.get(Adapter.toTyped(system));
-        sharding.init(Entity.of(KEY, context -> PekkoCounter.typed(context.getEntityId(), receiver)));
+        sharding.init(Entity.of(KEY, context -> PekkoCounter.typedBehavior(context.getEntityId(), sink)));
         return new TypedSubject(system, sharding);
     }
 
     @Override
-    public Target target(String id) {
-        return new Reached(sharding.entityRefFor(KEY, id));
+    public TargetEntity target(String id) {
+        return new TypedRefTarget(sharding.entityRefFor(KEY, id));
     }
 
     @Override
-    public CompletionStage<?> touch(String id) {
-        return asked(sharding.entityRefFor(KEY, id), new Letter.Touch(), PATIENCE);
+    public CompletionStage<?> askMinimalEntity(String id) {
+        return askEntity(sharding.entityRefFor(KEY, id), new PekkoMessage.Touch(), ASK_TIMEOUT);
     }
 
     @Override
@@ -46,37 +46,38 @@ final class TypedSubject implements Subject {
 
     @Override
     public void leave() {
-        PekkoSystem.leave(system);
+        StockPekkoNode.leave(system);
     }
 
-    private static CompletionStage<?> asked(EntityRef<Letter> entity, Letter question, Duration patience) {
-        return entity.ask((ActorRef<Long> replyTo) -> new Letter.Asked(question, replyTo), patience);
+    private static CompletionStage<?> askEntity(
+            EntityRef<PekkoMessage> entity, PekkoMessage request, Duration timeout) {
+        return entity.ask((ActorRef<Long> replyTo) -> new PekkoMessage.TypedRequest(request, replyTo), timeout);
     }
 
-    private record Reached(EntityRef<Letter> entity) implements Target {
+    private record TypedRefTarget(EntityRef<PekkoMessage> entity) implements TargetEntity {
         @Override
-        public void add(long sender, long sequence) {
-            entity.tell(new Letter.Add(sender, sequence));
+        public void tellAdd(long sender, long sequence) {
+            entity.tell(new PekkoMessage.Add(sender, sequence));
         }
 
         @Override
-        public void note(long sender, long sequence, long sentNanos) {
-            entity.tell(new Letter.Note(sender, sequence, sentNanos));
+        public void tellNumbered(long sender, long sequence, long sentNanos) {
+            entity.tell(new PekkoMessage.Note(sender, sequence, sentNanos));
         }
 
         @Override
         public CompletionStage<?> ask(long sender, long sequence) {
-            return asked(entity, new Letter.Ask(sender, sequence), PATIENCE);
+            return askEntity(entity, new PekkoMessage.Ask(sender, sequence), ASK_TIMEOUT);
         }
 
         @Override
-        public CompletionStage<?> locate() {
-            return asked(entity, new Letter.Locate(), PATIENCE);
+        public CompletionStage<?> askProcessId() {
+            return askEntity(entity, new PekkoMessage.Locate(), ASK_TIMEOUT);
         }
 
         @Override
-        public CompletionStage<?> since(Duration patience) {
-            return asked(entity, new Letter.Since(), patience);
+        public CompletionStage<?> askActivationNanos(Duration timeout) {
+            return askEntity(entity, new PekkoMessage.Since(), timeout);
         }
     }
 }

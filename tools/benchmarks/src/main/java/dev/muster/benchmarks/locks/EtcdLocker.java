@@ -13,7 +13,7 @@ import java.util.Map;
 /** One caller of etcd's lock service, through its JSON gateway on connections that stay open. Each caller needs a lease of its own. */
 final class EtcdLocker implements LockNode.Locker {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int PATIENCE_MILLIS = 60_000;
+    private static final int TIMEOUT_MILLIS = 60_000;
 
     private final int port;
     private final String lease;
@@ -25,13 +25,13 @@ final class EtcdLocker implements LockNode.Locker {
 
     /** Waits until the member at a port grants leases. */
     static void awaitService(int port) throws IOException, InterruptedException {
-        for (int left = PATIENCE_MILLIS / 100; ; left--) {
+        for (int attemptsLeft = TIMEOUT_MILLIS / 100; ; attemptsLeft--) {
             try {
                 EtcdLocker unused = new EtcdLocker(port);
                 return;
-            } catch (IOException starting) {
-                if (left == 0) {
-                    throw starting;
+            } catch (IOException notReady) {
+                if (attemptsLeft == 0) {
+                    throw notReady;
                 }
                 Thread.sleep(100);
             }
@@ -49,12 +49,12 @@ final class EtcdLocker implements LockNode.Locker {
 
     private JsonNode post(String path, Map<String, String> body) throws IOException {
         HttpURLConnection connection = (HttpURLConnection)
-                URI.create(Etcd.url(port) + "/v3/" + path).toURL().openConnection();
+                URI.create(EtcdCluster.url(port) + "/v3/" + path).toURL().openConnection();
         connection.setDoOutput(true);
-        connection.setReadTimeout(PATIENCE_MILLIS);
+        connection.setReadTimeout(TIMEOUT_MILLIS);
         JSON.writeValue(connection.getOutputStream(), body);
-        try (InputStream answer = connection.getInputStream()) {
-            return JSON.readTree(answer.readAllBytes());
+        try (InputStream response = connection.getInputStream()) {
+            return JSON.readTree(response.readAllBytes());
         }
     }
 }

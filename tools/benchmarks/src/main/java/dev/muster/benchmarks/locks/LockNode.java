@@ -1,7 +1,7 @@
 package dev.muster.benchmarks.locks;
 
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.runtime.Node;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,66 +17,67 @@ import java.util.concurrent.TimeUnit;
 
 /** A process whose threads take locks: a node of Muster, or a client of one member of etcd. */
 public final class LockNode {
-    private final Callable<Locker> lockers;
+    private final Callable<Locker> lockerFactory;
 
     /** One caller. */
     interface Locker {
         AutoCloseable acquire(String name) throws IOException;
     }
 
-    private LockNode(Callable<Locker> lockers) {
-        this.lockers = lockers;
+    private LockNode(Callable<Locker> lockerFactory) {
+        this.lockerFactory = lockerFactory;
     }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Words words = Words.parse(arguments[0]);
-        Commands.serve(() -> {
-            LockNode node = new LockNode(lockers(words));
-            return new Commands().on("cycle", node::cycle).on("hold", order -> {
-                node.lockers.call().acquire(order.text("name"));
-                return Words.none();
+        NamedValues params = NamedValues.parse(arguments[0]);
+        ChildCommandServer.serve(() -> {
+            LockNode node = new LockNode(createLockerFactory(params));
+            return new ChildCommandServer().on("cycle", node::runLockCycles).on("hold", request -> {
+                node.lockerFactory.call().acquire(request.getString("name"));
+                return NamedValues.empty();
             });
         });
     }
 
-    private static Callable<Locker> lockers(Words words) throws IOException, InterruptedException {
-        int port = words.number("port");
-        if (words.text("subject").equals("etcd")) {
+    private static Callable<Locker> createLockerFactory(NamedValues params) throws IOException, InterruptedException {
+        int port = params.getInt("port");
+        if (params.getString("subject").equals("etcd")) {
             System.setProperty("http.maxConnections", "100");
             EtcdLocker.awaitService(port);
             return () -> new EtcdLocker(port);
         }
         System.setProperty(
-                "muster.persistence.sqlite.synchronous", words.text("subject").equals("full") ? "FULL" : "NORMAL");
+                "muster.persistence.sqlite.synchronous",
+                params.getString("subject").equals("full") ? "FULL" : "NORMAL");
         Node node = Node.named("bench")
                 .port(port)
-                .seeds(words.text("seeds").split(",", -1))
-                .data(Path.of(words.text("data")))
+                .seeds(params.getString("seeds").split(",", -1))
+                .data(Path.of(params.getString("data")))
                 .coordination()
                 .start();
         return () -> name -> node.locks().acquire(name, Duration.ofMinutes(1));
     }
 
     /** Threads acquire and release without a pause. Answers with the nanoseconds of each call. */
-    private Words cycle(Words order) throws Exception {
+    private NamedValues runLockCycles(NamedValues request) throws Exception {
         StringJoiner acquires = new StringJoiner(",");
         StringJoiner releases = new StringJoiner(",");
         List<Callable<Boolean>> callers = new ArrayList<>();
-        int names = order.number("names");
-        for (int thread = 0; thread < order.number("threads"); thread++) {
-            Locker locker = lockers.call();
+        int lockCount = request.getInt("names");
+        for (int thread = 0; thread < request.getInt("threads"); thread++) {
+            Locker locker = lockerFactory.call();
             callers.add(() -> {
-                long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(order.number("seconds"));
-                for (int turn = 0; System.nanoTime() - endNanos < 0; turn++) {
-                    long beginNanos = System.nanoTime();
-                    AutoCloseable lock = locker.acquire("lock" + turn % names);
+                long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(request.getInt("seconds"));
+                for (int iteration = 0; System.nanoTime() - endNanos < 0; iteration++) {
+                    long startNanos = System.nanoTime();
+                    AutoCloseable lock = locker.acquire("lock" + iteration % lockCount);
                     long heldNanos = System.nanoTime();
                     lock.close();
-                    long freeNanos = System.nanoTime();
+                    long releasedNanos = System.nanoTime();
                     synchronized (this) {
-                        acquires.add(Long.toString(heldNanos - beginNanos));
-                        releases.add(Long.toString(freeNanos - heldNanos));
+                        acquires.add(Long.toString(heldNanos - startNanos));
+                        releases.add(Long.toString(releasedNanos - heldNanos));
                     }
                 }
                 return true;
@@ -90,6 +91,6 @@ public final class LockNode {
         } finally {
             threads.shutdown();
         }
-        return Words.none().with("acquire", acquires).with("release", releases);
+        return NamedValues.empty().with("acquire", acquires).with("release", releases);
     }
 }

@@ -25,62 +25,63 @@ public record Figure(String cell, String name, Map<String, List<Double>> rounds)
     }
 
     /** The first subject: the one that is compared. */
-    public String first() {
+    public String firstSubject() {
         return rounds.keySet().iterator().next();
     }
 
     /** The median of a subject's rounds. */
     public double median(String subject) {
-        double[] sorted = sorted(subject);
+        double[] sorted = sortedValues(subject);
         int middle = sorted.length / 2;
         return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
     }
 
     /** The lowest of a subject's rounds. */
-    public double least(String subject) {
-        return sorted(subject)[0];
+    public double min(String subject) {
+        return sortedValues(subject)[0];
     }
 
     /** The highest of a subject's rounds. */
-    public double most(String subject) {
-        double[] sorted = sorted(subject);
+    public double max(String subject) {
+        double[] sorted = sortedValues(subject);
         return sorted[sorted.length - 1];
     }
 
     /** Median of the first subject over that of {@code subject}, to two digits that matter; {@code -} where there is none. */
     public String ratioTo(String subject) {
-        double ratio = median(first()) / median(subject);
+        double ratio = median(firstSubject()) / median(subject);
         if (!Double.isFinite(ratio) || Double.isInfinite(median(subject))) {
             return "-";
         }
-        double size = Math.abs(ratio);
-        if (size == 0) {
+        double magnitude = Math.abs(ratio);
+        if (magnitude == 0) {
             return "0.00";
         }
-        return String.format(Locale.ROOT, size < 0.01 ? "%.5f" : pattern(size), ratio);
+        return String.format(Locale.ROOT, magnitude < 0.01 ? "%.5f" : formatPatternFor(magnitude), ratio);
     }
 
     /** Median and range of a subject, for a table; the median alone of a single round. */
     public String describe(String subject) {
-        String median = rounded(median(subject));
+        String median = formatValue(median(subject));
         return values(subject).size() == 1
                 ? median
-                : median + " [" + rounded(least(subject)) + ".." + rounded(most(subject)) + "]";
+                : median + " [" + formatValue(min(subject)) + ".." + formatValue(max(subject)) + "]";
     }
 
     /** Three digits that matter; whole numbers from a hundred up. What was infinite never came. */
-    public static String rounded(double value) {
+    public static String formatValue(double value) {
         if (Double.isInfinite(value)) {
             return "never";
         }
-        return String.format(Locale.ROOT, value == Math.rint(value) ? "%.0f" : pattern(Math.abs(value)), value);
+        return String.format(
+                Locale.ROOT, value == Math.rint(value) ? "%.0f" : formatPatternFor(Math.abs(value)), value);
     }
 
-    private static String pattern(double size) {
-        if (size >= 100) {
+    private static String formatPatternFor(double magnitude) {
+        if (magnitude >= 100) {
             return "%.0f";
         }
-        return size >= 10 ? "%.1f" : size >= 0.1 ? "%.2f" : "%.3f";
+        return magnitude >= 10 ? "%.1f" : magnitude >= 0.1 ? "%.2f" : "%.3f";
     }
 
     private List<Double> values(String subject) {
@@ -91,7 +92,7 @@ public record Figure(String cell, String name, Map<String, List<Double>> rounds)
         return values;
     }
 
-    private double[] sorted(String subject) {
+    private double[] sortedValues(String subject) {
         return values(subject).stream()
                 .mapToDouble(Double::doubleValue)
                 .sorted()

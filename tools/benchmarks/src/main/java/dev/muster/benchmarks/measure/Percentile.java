@@ -9,11 +9,11 @@ public final class Percentile {
     /**
      * The least of {@code values} that so large a share of them does not exceed; 0 if there are none.
      *
-     * @param share from above 0 to 1
+     * @param quantile from above 0 to 1
      */
-    public static double of(double[] values, double share) {
+    public static double of(double[] values, double quantile) {
         double[] sorted = values.clone();
         Arrays.sort(sorted);
-        return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(share * sorted.length) - 1];
+        return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(quantile * sorted.length) - 1];
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.benchmarks.membership;
 
-import dev.muster.benchmarks.process.Child;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.BenchProcess;
+import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,22 +11,22 @@ import java.util.Map;
 /** A cluster in which nothing happens, each member in a JVM of its own. Closing it ends them. */
 final class IdleCluster implements AutoCloseable {
     /** Small, so that nine of them fit on a small machine. */
-    static final List<String> FLAGS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    static final List<String> JVM_FLAGS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(90);
     /** More that start at once on few processors would make each other wait. */
-    private static final int STARTS_AT_ONCE = 2;
+    private static final int MAX_CONCURRENT_STARTS = 2;
 
-    private final List<Child> members = new ArrayList<>();
+    private final List<BenchProcess> members = new ArrayList<>();
 
     private IdleCluster() {}
 
     /** Starts so many members and waits until each sees all of them up. */
-    static IdleCluster start(Subject subject, int size) throws IOException, InterruptedException {
+    static IdleCluster start(MembershipSubject subject, int size) throws IOException, InterruptedException {
         IdleCluster cluster = new IdleCluster();
         try {
             while (cluster.members.size() < size) {
-                cluster.grow(subject, Math.min(size, cluster.members.size() + STARTS_AT_ONCE));
+                cluster.growTo(subject, Math.min(size, cluster.members.size() + MAX_CONCURRENT_STARTS));
             }
             return cluster;
         } catch (IOException | InterruptedException | RuntimeException failed) {
@@ -35,39 +35,41 @@ final class IdleCluster implements AutoCloseable {
         }
     }
 
-    private void grow(Subject subject, int size) throws IOException, InterruptedException {
+    private void growTo(MembershipSubject subject, int size) throws IOException, InterruptedException {
         int before = members.size();
-        Words words = Words.none().with("subject", subject.label());
+        NamedValues params = NamedValues.empty().with("subject", subject.label());
         for (int index = before; index < size; index++) {
-            members.add(Child.start(subject.label() + " " + index, MemberNode.class, FLAGS, words));
+            members.add(BenchProcess.start(subject.label() + " " + index, MemberNode.class, JVM_FLAGS, params));
         }
-        for (Child child : members.subList(before, size)) {
+        for (BenchProcess child : members.subList(before, size)) {
             child.awaitReady();
         }
-        String seed = members.get(0).ask("address", Words.none(), LIMIT).text("address");
-        for (Child child : members.subList(before, size)) {
-            child.ask("join", Words.none().with("seed", seed), LIMIT);
+        String seed = members.get(0)
+                .ask("address", NamedValues.empty(), COMMAND_TIMEOUT)
+                .getString("address");
+        for (BenchProcess child : members.subList(before, size)) {
+            child.ask("join", NamedValues.empty().with("seed", seed), COMMAND_TIMEOUT);
         }
         askAll("reach");
     }
 
     /** What a member costs a second, over so many seconds from now. */
-    Map<String, Double> rates(Duration time) throws IOException, InterruptedException {
-        List<Words> before = askAll("spent");
-        Thread.sleep(time.toMillis());
-        return Rates.between(before, askAll("spent"));
+    Map<String, Double> measureRates(Duration duration) throws IOException, InterruptedException {
+        List<NamedValues> before = askAll("spent");
+        Thread.sleep(duration.toMillis());
+        return IdleCostRates.between(before, askAll("spent"));
     }
 
-    private List<Words> askAll(String command) throws IOException, InterruptedException {
-        List<Words> answers = new ArrayList<>();
-        for (Child child : members) {
-            answers.add(child.ask(command, Words.none().with("members", members.size()), LIMIT));
+    private List<NamedValues> askAll(String command) throws IOException, InterruptedException {
+        List<NamedValues> results = new ArrayList<>();
+        for (BenchProcess child : members) {
+            results.add(child.ask(command, NamedValues.empty().with("members", members.size()), COMMAND_TIMEOUT));
         }
-        return answers;
+        return results;
     }
 
     @Override
     public void close() {
-        members.forEach(Child::close);
+        members.forEach(BenchProcess::close);
     }
 }

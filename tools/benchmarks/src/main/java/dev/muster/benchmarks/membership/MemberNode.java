@@ -2,9 +2,9 @@ package dev.muster.benchmarks.membership;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import java.time.Duration;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorSystem;
@@ -21,11 +21,11 @@ public final class MemberNode {
             pekko.actor.typed.library-extensions = []
             pekko.stdout-loglevel = OFF
             pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
-            pekko.remote.artery.advanced.instruments = ["dev.muster.benchmarks.membership.Traffic"]
+            pekko.remote.artery.advanced.instruments = ["dev.muster.benchmarks.membership.MembershipTrafficMeter"]
             """);
 
-    private static final Duration UP_WITHIN = Duration.ofSeconds(60);
-    private static final Duration LOOK = Duration.ofMillis(20);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private final Cluster cluster;
 
@@ -35,45 +35,49 @@ public final class MemberNode {
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> commands(Subject.labelled(Words.parse(arguments[0]).text("subject"))));
+        ChildCommandServer.serve(() -> commands(
+                MembershipSubject.fromLabel(NamedValues.parse(arguments[0]).getString("subject"))));
     }
 
-    private static Commands commands(Subject subject) {
+    private static ChildCommandServer commands(MembershipSubject subject) {
         Config config = subject.config().withFallback(SETTINGS).withFallback(ConfigFactory.load());
         MemberNode node = new MemberNode(Cluster.get(ActorSystem.create("bench", config)));
-        return new Commands()
-                .on("address", order -> Words.none().with("address", node.cluster.selfAddress()))
-                .on("join", order -> node.join(order.text("seed")))
-                .on("reach", order -> node.reach(order.number("members")))
-                .on("spent", order -> node.spent(order.number("members")));
+        return new ChildCommandServer()
+                .on("address", request -> NamedValues.empty().with("address", node.cluster.selfAddress()))
+                .on("join", request -> node.join(request.getString("seed")))
+                .on("reach", request -> node.awaitMembers(request.getInt("members")))
+                .on("spent", request -> node.readUsage(request.getInt("members")));
     }
 
-    private Words join(String seed) {
+    private NamedValues join(String seed) {
         cluster.join(AddressFromURIString.parse(seed));
-        return Words.none();
+        return NamedValues.empty();
     }
 
-    private Words reach(int members) throws InterruptedException {
-        long deadline = System.nanoTime() + UP_WITHIN.toNanos();
-        while (reachable() != members) {
+    private NamedValues awaitMembers(int expectedMembers) throws InterruptedException {
+        long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
+        while (countReachableMembers() != expectedMembers) {
             if (System.nanoTime() - deadline >= 0) {
-                throw new IllegalStateException(
-                        members + " members were not up and reachable within " + UP_WITHIN.toSeconds() + " s");
+                throw new IllegalStateException(expectedMembers + " members were not up and reachable within "
+                        + JOIN_TIMEOUT.toSeconds() + " s");
             }
-            Thread.sleep(LOOK.toMillis());
+            Thread.sleep(POLL_INTERVAL.toMillis());
         }
-        return Words.none();
+        return NamedValues.empty();
     }
 
     /** What this node has used and sent so far. An accused member makes traffic, and a figure with that in it is none. */
-    private Words spent(int members) {
-        if (reachable() != members) {
-            throw new IllegalStateException(reachable() + " of " + members + " members were up and reachable");
+    private NamedValues readUsage(int expectedMembers) {
+        if (countReachableMembers() != expectedMembers) {
+            throw new IllegalStateException(
+                    "Only " + countReachableMembers() + " of " + expectedMembers + " members were up and reachable");
         }
-        return Traffic.counted().with("cpu", Machine.cpuNanos()).with("now", System.nanoTime());
+        return MembershipTrafficMeter.snapshot()
+                .with("cpu", HostMachine.processCpuNanos())
+                .with("now", System.nanoTime());
     }
 
-    private long reachable() {
+    private long countReachableMembers() {
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                         .filter(member -> member.status() == MemberStatus.up())
                         .count()

@@ -1,46 +1,48 @@
 package dev.muster.benchmarks.memory;
 
-import dev.muster.benchmarks.load.Kind;
-import dev.muster.benchmarks.load.Receiver;
-import dev.muster.benchmarks.load.Site;
-import dev.muster.benchmarks.load.Subject;
-import dev.muster.benchmarks.load.Tally;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.ArrivalCounters;
+import dev.muster.benchmarks.load.BenchNodeConfig;
+import dev.muster.benchmarks.load.MessageSink;
+import dev.muster.benchmarks.load.SubjectKind;
+import dev.muster.benchmarks.load.SubjectNode;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A node that holds entities and weighs its heap. */
 public final class MemoryNode {
-    private static final int AT_ONCE = 256;
+    private static final int MAX_IN_FLIGHT = 256;
 
     private MemoryNode() {}
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> commands(Words.parse(arguments[0])));
+        ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }
 
-    private static Commands commands(Words words) {
-        Subject subject = Kind.labelled(words.text("kind")).start(Site.of(words), Receiver.counting(Tally.ofProcess()));
-        return new Commands()
-                .on("touch", order -> {
-                    touch(subject, order.text("prefix"), order.number("entities"));
-                    return Words.none();
+    private static ChildCommandServer commands(NamedValues params) {
+        SubjectNode subject = SubjectKind.fromLabel(params.getString("kind"))
+                .startNode(
+                        BenchNodeConfig.fromParams(params), MessageSink.countingOnly(ArrivalCounters.processLocal()));
+        return new ChildCommandServer()
+                .on("touch", request -> {
+                    activateEntities(subject, request.getString("prefix"), request.getInt("entities"));
+                    return NamedValues.empty();
                 })
-                .on("weigh", order -> Words.none().with("bytes", Machine.liveHeapBytes()));
+                .on("weigh", request -> NamedValues.empty().with("bytes", HostMachine.liveHeapBytes()));
     }
 
-    private static void touch(Subject subject, String prefix, int entities) throws Exception {
-        for (int from = 0; from < entities; from += AT_ONCE) {
-            List<CompletableFuture<?>> asked = new ArrayList<>();
-            for (int index = from; index < Math.min(entities, from + AT_ONCE); index++) {
-                asked.add(subject.touch(prefix + index).toCompletableFuture());
+    private static void activateEntities(SubjectNode subject, String prefix, int entityCount) throws Exception {
+        for (int from = 0; from < entityCount; from += MAX_IN_FLIGHT) {
+            List<CompletableFuture<?>> replies = new ArrayList<>();
+            for (int index = from; index < Math.min(entityCount, from + MAX_IN_FLIGHT); index++) {
+                replies.add(subject.askMinimalEntity(prefix + index).toCompletableFuture());
             }
-            for (var each : asked) {
-                each.get();
+            for (var reply : replies) {
+                reply.get();
             }
         }
     }

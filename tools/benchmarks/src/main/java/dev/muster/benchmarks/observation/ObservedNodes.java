@@ -1,9 +1,9 @@
 package dev.muster.benchmarks.observation;
 
 import dev.muster.benchmarks.delivery.Purse;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Machine;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.HostMachine;
+import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.micrometer.MusterMetrics;
 import dev.muster.micrometer.MusterTracing;
 import dev.muster.runtime.Node;
@@ -37,11 +37,11 @@ import java.util.function.Supplier;
 /** One node, or two in this JVM, whose entities one thread asks. Spans are made by OpenTelemetry's SDK, and not exported. */
 public final class ObservedNodes {
     private static final int ENTITIES = 200;
-    private static final int AT_ONCE = 5 * ENTITIES;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Duration TURN = Duration.ofSeconds(1);
+    private static final int MAX_IN_FLIGHT = 5 * ENTITIES;
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration ROUND_DURATION = Duration.ofSeconds(1);
     /** A node needs a moment to find out how many steps it can time. */
-    private static final Duration RUN_UP = Duration.ofMillis(600);
+    private static final Duration WARM_UP_DURATION = Duration.ofMillis(600);
 
     private final List<Node> nodes = new ArrayList<>();
     private final List<EntityRef<Purse>> purses = new ArrayList<>();
@@ -51,7 +51,7 @@ public final class ObservedNodes {
         request = mode.equals("stored") ? new Purse.Move(1) : new Purse.Count();
         Node.Builder builder = Node.named("bench")
                 .data(data)
-                .entity(Purse.class, Purse::new, EntitySettings.defaults().withAskTimeout(PATIENCE));
+                .entity(Purse.class, Purse::new, EntitySettings.defaults().withAskTimeout(ASK_TIMEOUT));
         Node caller = builder.start();
         nodes.add(caller);
         if (mode.equals("remote")) {
@@ -72,61 +72,61 @@ public final class ObservedNodes {
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Words words = Words.parse(arguments[0]);
-        Commands.serve(() -> {
-            ObservedNodes nodes = new ObservedNodes(Path.of(words.text("data")), words.text("mode"));
-            return new Commands().on("ask", order -> nodes.turn(order.text("subject")));
+        NamedValues params = NamedValues.parse(arguments[0]);
+        ChildCommandServer.serve(() -> {
+            ObservedNodes nodes = new ObservedNodes(Path.of(params.getString("data")), params.getString("mode"));
+            return new ChildCommandServer().on("ask", request -> nodes.runRound(request.getString("subject")));
         });
     }
 
-    private Words turn(String subject) throws Exception {
+    private NamedValues runRound(String subject) throws Exception {
         if (subject.equals("off")) {
-            return measured();
+            return measureAsks();
         }
         ObservationRegistry observations =
-                tracing(subject.equals("sampled") ? Sampler.alwaysOn() : Sampler.alwaysOff());
-        List<AutoCloseable> watching = new ArrayList<>();
+                createTracingRegistry(subject.equals("sampled") ? Sampler.alwaysOn() : Sampler.alwaysOff());
+        List<AutoCloseable> instrumentation = new ArrayList<>();
         for (Node node : nodes) {
             MusterMetrics metrics = new MusterMetrics(node);
             metrics.bindTo(new PrometheusMeterRegistry(PrometheusConfig.DEFAULT));
-            watching.addAll(List.of(metrics, MusterTracing.start(node, observations)));
+            instrumentation.addAll(List.of(metrics, MusterTracing.start(node, observations)));
         }
-        Supplier<Words> asks = this::measured;
-        Words found = subject.equals("on")
+        Supplier<NamedValues> asks = this::measureAsks;
+        NamedValues result = subject.equals("on")
                 ? asks.get()
                 : Observation.createNotStarted("root", observations).observe(asks);
-        for (AutoCloseable watcher : watching) {
-            watcher.close();
+        for (AutoCloseable instrument : instrumentation) {
+            instrument.close();
         }
-        return found;
+        return result;
     }
 
-    private Words measured() {
-        askFor(RUN_UP);
-        long cpuBefore = Machine.cpuNanos();
-        long beginNanos = System.nanoTime();
-        long count = askFor(TURN);
-        return Words.none()
-                .with("rate", count / ((System.nanoTime() - beginNanos) / 1e9))
-                .with("cpu", (Machine.cpuNanos() - cpuBefore) / 1e3 / count);
+    private NamedValues measureAsks() {
+        sendAsksFor(WARM_UP_DURATION);
+        long cpuBefore = HostMachine.processCpuNanos();
+        long startNanos = System.nanoTime();
+        long count = sendAsksFor(ROUND_DURATION);
+        return NamedValues.empty()
+                .with("rate", count / ((System.nanoTime() - startNanos) / 1e9))
+                .with("cpu", (HostMachine.processCpuNanos() - cpuBefore) / 1e3 / count);
     }
 
-    private long askFor(Duration time) {
-        long endNanos = System.nanoTime() + time.toNanos();
-        List<CompletableFuture<Long>> open = new ArrayList<>(AT_ONCE);
+    private long sendAsksFor(Duration duration) {
+        long endNanos = System.nanoTime() + duration.toNanos();
+        List<CompletableFuture<Long>> pending = new ArrayList<>(MAX_IN_FLIGHT);
         long count = 0;
         while (System.nanoTime() - endNanos < 0) {
-            for (int index = 0; index < AT_ONCE; index++) {
-                open.add(purses.get(index % ENTITIES).ask(request).toCompletableFuture());
+            for (int index = 0; index < MAX_IN_FLIGHT; index++) {
+                pending.add(purses.get(index % ENTITIES).ask(request).toCompletableFuture());
             }
-            open.forEach(CompletableFuture::join);
-            open.clear();
-            count += AT_ONCE;
+            pending.forEach(CompletableFuture::join);
+            pending.clear();
+            count += MAX_IN_FLIGHT;
         }
         return count;
     }
 
-    private static ObservationRegistry tracing(Sampler sampler) {
+    private static ObservationRegistry createTracingRegistry(Sampler sampler) {
         Tracer otel = SdkTracerProvider.builder().setSampler(sampler).build().get("bench");
         OtelTracer tracer = new OtelTracer(otel, new OtelCurrentTraceContext(), event -> {});
         OtelPropagator headers =

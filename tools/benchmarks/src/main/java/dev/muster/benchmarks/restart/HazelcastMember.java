@@ -7,16 +7,16 @@ import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.EntryProcessor;
 import com.hazelcast.map.IMap;
-import dev.muster.benchmarks.load.Place;
+import dev.muster.benchmarks.load.NodeEndpoint;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** A member of a Hazelcast cluster with its defaults, which finds the others by their addresses. */
-final class HazelcastMember implements Contender.Member {
+final class HazelcastMember implements RestartSubject.RunningNode {
     /** What its manual advises for this Java. */
-    static final List<String> FLAGS = List.of(
+    static final List<String> JVM_FLAGS = List.of(
             "--add-modules=java.se",
             "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
             "--add-opens=java.base/java.lang=ALL-UNNAMED",
@@ -32,13 +32,14 @@ final class HazelcastMember implements Contender.Member {
         this.counts = instance.getMap("counts");
     }
 
-    static HazelcastMember start(Place place, List<String> addresses) {
+    static HazelcastMember start(NodeEndpoint endpoint, List<String> addresses) {
         Config config = new Config("bench")
                 .setProperty("hazelcast.logging.type", "none")
                 .setProperty("hazelcast.socket.bind.any", "false")
                 .setProperty("hazelcast.phone.home.enabled", "false");
-        NetworkConfig network = config.getNetworkConfig().setPort(place.port()).setPortAutoIncrement(false);
-        network.getInterfaces().setEnabled(true).addInterface(place.host());
+        NetworkConfig network =
+                config.getNetworkConfig().setPort(endpoint.port()).setPortAutoIncrement(false);
+        network.getInterfaces().setEnabled(true).addInterface(endpoint.host());
         JoinConfig join = network.getJoin();
         join.getAutoDetectionConfig().setEnabled(false);
         join.getMulticastConfig().setEnabled(false);
@@ -47,7 +48,7 @@ final class HazelcastMember implements Contender.Member {
     }
 
     @Override
-    public CompletionStage<?> add(String key) {
+    public CompletionStage<?> increment(String key) {
         return counts.submitToKey(key, new Add());
     }
 

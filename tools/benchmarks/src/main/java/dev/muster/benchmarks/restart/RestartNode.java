@@ -1,8 +1,8 @@
 package dev.muster.benchmarks.restart;
 
-import dev.muster.benchmarks.load.Pace;
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.load.FixedRateLoad;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.NamedValues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,62 +14,62 @@ import java.util.stream.LongStream;
 /** A node that asks, answers, and may be restarted. */
 public final class RestartNode {
     private static final int BURST = 20_000;
-    private static final int FILL_SECONDS = 10;
+    private static final int WARM_UP_TIMEOUT_SECONDS = 10;
 
-    private final Contender.Member member;
+    private final RestartSubject.RunningNode runningNode;
     private final int entities;
 
-    private RestartNode(Words words) {
-        this.member = Contender.labelled(words.text("kind")).start(words);
-        this.entities = words.number("entities");
+    private RestartNode(NamedValues params) {
+        this.runningNode = RestartSubject.fromLabel(params.getString("kind")).startNode(params);
+        this.entities = params.getInt("entities");
     }
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> new RestartNode(Words.parse(arguments[0])).commands());
+        ChildCommandServer.serve(() -> new RestartNode(NamedValues.parse(arguments[0])).commands());
     }
 
-    private Commands commands() {
-        return new Commands()
-                .on("start", order -> ask(entities, CompletableFuture::join))
-                .on("burst", order -> ask(BURST, answer -> {}))
-                .on("fill", order -> fill())
+    private ChildCommandServer commands() {
+        return new ChildCommandServer()
+                .on("start", request -> timeAsks(entities, CompletableFuture::join))
+                .on("burst", request -> timeAsks(BURST, reply -> {}))
+                .on("fill", request -> warmUpEntities())
                 .on(
                         "call",
-                        order -> new Pace(this::ask)
-                                .run(order.number("rate"), Duration.ofSeconds(order.number("seconds"))))
-                .on("leave", order -> {
-                    member.leave();
-                    return Words.none();
+                        request -> new FixedRateLoad(this::askEntity)
+                                .run(request.getInt("rate"), Duration.ofSeconds(request.getInt("seconds"))))
+                .on("leave", request -> {
+                    runningNode.leave();
+                    return NamedValues.empty();
                 });
     }
 
     /** Asks each entity. This is not measured, so an ask that is lost while shards move is not waited for long. */
-    private Words fill() {
+    private NamedValues warmUpEntities() {
         CompletableFuture.allOf(
-                        LongStream.range(0, entities).mapToObj(this::ask).toArray(CompletableFuture[]::new))
+                        LongStream.range(0, entities).mapToObj(this::askEntity).toArray(CompletableFuture[]::new))
                 .handle((all, failure) -> true)
-                .completeOnTimeout(false, FILL_SECONDS, TimeUnit.SECONDS)
+                .completeOnTimeout(false, WARM_UP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
-        return Words.none();
+        return NamedValues.empty();
     }
 
     /** Asks so many times, and says after how many milliseconds the first and the last answer came. */
-    private Words ask(int times, Consumer<CompletableFuture<?>> beforeNext) {
-        long beginNanos = System.nanoTime();
+    private NamedValues timeAsks(int count, Consumer<CompletableFuture<?>> beforeNext) {
+        long startNanos = System.nanoTime();
         CompletableFuture<Long> firstNanos = new CompletableFuture<>();
-        List<CompletableFuture<?>> answers = new ArrayList<>();
-        for (int number = 0; number < times; number++) {
-            answers.add(ask(number).thenRunAsync(() -> firstNanos.complete(System.nanoTime()), Runnable::run));
-            beforeNext.accept(answers.get(number));
+        List<CompletableFuture<?>> replies = new ArrayList<>();
+        for (int sequence = 0; sequence < count; sequence++) {
+            replies.add(askEntity(sequence).thenRunAsync(() -> firstNanos.complete(System.nanoTime()), Runnable::run));
+            beforeNext.accept(replies.get(sequence));
         }
-        answers.forEach(CompletableFuture::join);
-        return Words.none()
-                .with("first", (firstNanos.join() - beginNanos) / 1e6)
-                .with("all", (System.nanoTime() - beginNanos) / 1e6);
+        replies.forEach(CompletableFuture::join);
+        return NamedValues.empty()
+                .with("first", (firstNanos.join() - startNanos) / 1e6)
+                .with("all", (System.nanoTime() - startNanos) / 1e6);
     }
 
-    private CompletableFuture<?> ask(long number) {
-        return member.add("k" + number % entities).toCompletableFuture();
+    private CompletableFuture<?> askEntity(long sequence) {
+        return runningNode.increment("k" + sequence % entities).toCompletableFuture();
     }
 }

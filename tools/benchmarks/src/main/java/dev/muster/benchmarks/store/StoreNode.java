@@ -1,7 +1,7 @@
 package dev.muster.benchmarks.store;
 
-import dev.muster.benchmarks.process.Commands;
-import dev.muster.benchmarks.process.Words;
+import dev.muster.benchmarks.process.ChildCommandServer;
+import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
@@ -10,47 +10,53 @@ import java.time.Duration;
 
 /** A cluster of one node, which may share its journal with others. */
 public final class StoreNode {
-    private static final int FILLED_AT_ONCE = 1000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int EVENTS_PER_WRITE = 1000;
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
 
     private StoreNode() {}
 
     /** Entry point of the child. */
     public static void main(String[] arguments) {
-        Commands.serve(() -> commands(Words.parse(arguments[0])));
+        ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }
 
-    private static Commands commands(Words words) {
-        EntitySettings settings = EntitySettings.defaults().withAskTimeout(PATIENCE);
-        if (words.text("use").equals("recover")) {
+    private static ChildCommandServer commands(NamedValues params) {
+        EntitySettings settings = EntitySettings.defaults().withAskTimeout(ASK_TIMEOUT);
+        if (params.getString("use").equals("recover")) {
             settings = settings.withSnapshotEvery(1_000_000).withPassivateAfter(Duration.ofMillis(500));
         }
         Node node = Node.named("bench")
-                .data(Path.of(words.text("data")))
-                .entity(Account.class, Account::new, settings)
+                .data(Path.of(params.getString("data")))
+                .entity(AccountEntity.class, AccountEntity::new, settings)
                 .start();
-        return new Commands()
-                .on("write", order -> Writing.run(node, order))
-                .on("fill", order -> fill(node.entity(Account.class, order.text("id")), order.number("events")))
-                .on("recover", order -> recover(node.entity(Account.class, order.text("id")), order.text("id")));
+        return new ChildCommandServer()
+                .on("write", request -> EventWriteLoad.run(node, request))
+                .on(
+                        "fill",
+                        request -> persistEvents(
+                                node.entity(AccountEntity.class, request.getString("id")), request.getInt("events")))
+                .on(
+                        "recover",
+                        request -> timeRecovery(
+                                node.entity(AccountEntity.class, request.getString("id")), request.getString("id")));
     }
 
-    private static Words fill(EntityRef<Account> account, int events) {
-        for (int left = events; left > 0; left -= FILLED_AT_ONCE) {
-            account.await(new Account.PayMany(Math.min(left, FILLED_AT_ONCE)));
+    private static NamedValues persistEvents(EntityRef<AccountEntity> account, int events) {
+        for (int remaining = events; remaining > 0; remaining -= EVENTS_PER_WRITE) {
+            account.await(new AccountEntity.PayMany(Math.min(remaining, EVENTS_PER_WRITE)));
         }
-        return Words.none();
+        return NamedValues.empty();
     }
 
     /** How long the first answer takes once the account has left memory. */
-    private static Words recover(EntityRef<Account> account, String id) throws InterruptedException {
-        while (!Account.LEFT.contains(id)) {
+    private static NamedValues timeRecovery(EntityRef<AccountEntity> account, String id) throws InterruptedException {
+        while (!AccountEntity.PASSIVATED_IDS.contains(id)) {
             Thread.sleep(50);
         }
-        long beginNanos = System.nanoTime();
-        long balance = account.await(new Account.Balance());
-        return Words.none()
-                .with("millis", (System.nanoTime() - beginNanos) / 1e6)
+        long startNanos = System.nanoTime();
+        long balance = account.await(new AccountEntity.Balance());
+        return NamedValues.empty()
+                .with("millis", (System.nanoTime() - startNanos) / 1e6)
                 .with("balance", balance);
     }
 }

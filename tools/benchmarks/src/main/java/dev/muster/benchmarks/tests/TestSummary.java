@@ -28,13 +28,13 @@ import javax.xml.stream.XMLStreamReader;
  * <p>With {@code --require-smoke-tests} it instead checks that no integration test was skipped, for whatever reason.
  */
 public final class TestSummary {
-    private static final int SLOWEST = 10;
+    private static final int SLOWEST_COUNT = 10;
     private static final int MODULE_DEPTH = 3;
     private static final int REASON_LINES = 3;
-    private static final String UNKNOWN = "no reason was given";
+    private static final String NO_REASON = "no reason was given";
     private static final String REQUIRE_SMOKE_TESTS = "--require-smoke-tests";
 
-    private final List<Outcome> outcomes = new ArrayList<>();
+    private final List<TestResult> results = new ArrayList<>();
 
     /**
      * One test.
@@ -45,7 +45,7 @@ public final class TestSummary {
      * @param flaky how it failed before it passed, if it did
      * @param skipped why it did not run to its end, if it did not
      */
-    private record Outcome(
+    private record TestResult(
             String suite, String name, double seconds, Optional<String> flaky, Optional<String> skipped) {}
 
     private TestSummary() {}
@@ -58,61 +58,63 @@ public final class TestSummary {
      * @throws IOException if a report cannot be read
      */
     public static void main(String[] arguments) throws IOException {
-        Instant begin = arguments.length > 1 ? Instant.parse(arguments[1]) : Instant.EPOCH;
+        Instant buildStart = arguments.length > 1 ? Instant.parse(arguments[1]) : Instant.EPOCH;
         Path root = Path.of(arguments.length > 0 ? arguments[0] : ".");
         if (!List.of(arguments).contains(REQUIRE_SMOKE_TESTS)) {
-            print(root, begin, System.out);
-        } else if (!checkSmokeTests(root, begin, System.out)) {
+            print(root, buildStart, System.out);
+        } else if (!checkSmokeTests(root, buildStart, System.out)) {
             System.exit(1);
         }
     }
 
     /** Returns whether integration tests ran and none was skipped. Otherwise prints what is missing. */
-    static boolean checkSmokeTests(Path root, Instant begin, PrintStream out) throws IOException {
-        List<Outcome> tests = read(root, begin, folder -> folder.endsWith("failsafe-reports")).outcomes;
+    static boolean checkSmokeTests(Path root, Instant buildStart, PrintStream out) throws IOException {
+        List<TestResult> tests = read(root, buildStart, directory -> directory.endsWith("failsafe-reports")).results;
         Map<String, String> skipped = new TreeMap<>();
         tests.forEach(test -> test.skipped().ifPresent(reason -> skipped.put(test.suite() + test.name(), reason)));
         if (tests.isEmpty()) {
             out.println("This run is not green, because no smoke test ran.");
         }
-        print(out, "This run is not green, because these smoke tests never completed:", skipped);
+        printSection(out, "This run is not green, because these smoke tests never completed:", skipped);
         return !tests.isEmpty() && skipped.isEmpty();
     }
 
-    /** Prints what was reported below {@code root} since {@code begin}. */
-    static void print(Path root, Instant begin, PrintStream out) throws IOException {
-        read(root, begin, folder -> true).print(out);
+    /** Prints what was reported below {@code root} since {@code buildStart}. */
+    static void print(Path root, Instant buildStart, PrintStream out) throws IOException {
+        read(root, buildStart, directory -> true).print(out);
     }
 
-    private static TestSummary read(Path root, Instant begin, Predicate<Path> isIncluded) throws IOException {
+    private static TestSummary read(Path root, Instant buildStart, Predicate<Path> isIncluded) throws IOException {
         TestSummary summary = new TestSummary();
-        for (Path folder : reportFolders(root).stream().filter(isIncluded).toList()) {
-            String module = root.relativize(folder.resolve("../..").normalize()).toString();
-            for (Path report : reports(folder, begin)) {
-                summary.read(module, report);
+        for (Path directory :
+                findReportDirectories(root).stream().filter(isIncluded).toList()) {
+            String module =
+                    root.relativize(directory.resolve("../..").normalize()).toString();
+            for (Path report : listReportsSince(directory, buildStart)) {
+                summary.readReport(module, report);
             }
         }
         return summary;
     }
 
-    private static List<Path> reportFolders(Path root) throws IOException {
-        try (Stream<Path> found = Files.find(root, MODULE_DEPTH + 1, (path, attributes) -> isReportFolder(path))) {
-            return found.sorted().toList();
+    private static List<Path> findReportDirectories(Path root) throws IOException {
+        try (Stream<Path> paths = Files.find(root, MODULE_DEPTH + 1, (path, attributes) -> isReportDirectory(path))) {
+            return paths.sorted().toList();
         }
     }
 
-    private static boolean isReportFolder(Path path) {
+    private static boolean isReportDirectory(Path path) {
         return path.endsWith("target/surefire-reports") || path.endsWith("target/failsafe-reports");
     }
 
-    private static List<Path> reports(Path folder, Instant begin) throws IOException {
+    private static List<Path> listReportsSince(Path directory, Instant buildStart) throws IOException {
         List<Path> reports = new ArrayList<>();
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.sorted().toList()) {
                 String name = file.getFileName().toString();
                 if (name.startsWith("TEST-")
                         && name.endsWith(".xml")
-                        && !Files.getLastModifiedTime(file).toInstant().isBefore(begin)) {
+                        && !Files.getLastModifiedTime(file).toInstant().isBefore(buildStart)) {
                     reports.add(file);
                 }
             }
@@ -120,7 +122,7 @@ public final class TestSummary {
         return reports;
     }
 
-    private void read(String module, Path report) throws IOException {
+    private void readReport(String module, Path report) throws IOException {
         XMLInputFactory factory = XMLInputFactory.newFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         try (InputStream input = Files.newInputStream(report)) {
@@ -128,16 +130,16 @@ public final class TestSummary {
             while (xml.hasNext()) {
                 if (xml.next() == XMLStreamReader.START_ELEMENT
                         && xml.getLocalName().equals("testcase")) {
-                    outcomes.add(outcome(module, xml));
+                    results.add(parseTestCase(module, xml));
                 }
             }
         } catch (XMLStreamException broken) {
-            throw new IOException(report + " is no report of tests", broken);
+            throw new IOException(report + " is not a valid test report", broken);
         }
     }
 
     /** Reads up to the end of the test's element. */
-    private static Outcome outcome(String module, XMLStreamReader xml) throws XMLStreamException {
+    private static TestResult parseTestCase(String module, XMLStreamReader xml) throws XMLStreamException {
         String type = attribute(xml, "classname");
         String method = attribute(xml, "name");
         String suite = module + "  " + type.substring(type.lastIndexOf('.') + 1);
@@ -148,17 +150,17 @@ public final class TestSummary {
             if (xml.isStartElement()) {
                 String element = xml.getLocalName();
                 if (element.startsWith("flaky")) {
-                    flaky = Optional.of(reason(xml));
+                    flaky = Optional.of(parseReason(xml));
                 } else if (element.equals("skipped")) {
-                    skipped = Optional.of(reason(xml));
+                    skipped = Optional.of(parseReason(xml));
                 }
             }
         }
-        return new Outcome(suite, method.isEmpty() ? "" : "." + method, seconds, flaky, skipped);
+        return new TestResult(suite, method.isEmpty() ? "" : "." + method, seconds, flaky, skipped);
     }
 
     /** The first lines that say what was thrown. A report has it as an attribute, or in front of the stack. Reads up to the end of the element. */
-    private static String reason(XMLStreamReader xml) throws XMLStreamException {
+    private static String parseReason(XMLStreamReader xml) throws XMLStreamException {
         String element = xml.getLocalName();
         String type = attribute(xml, "type");
         String message = attribute(xml, "message");
@@ -177,7 +179,7 @@ public final class TestSummary {
                 .takeWhile(line -> !line.startsWith("at "))
                 .limit(REASON_LINES)
                 .collect(Collectors.joining(" "));
-        return reason.isEmpty() ? UNKNOWN : reason;
+        return reason.isEmpty() ? NO_REASON : reason;
     }
 
     private static String attribute(XMLStreamReader xml, String name) {
@@ -186,22 +188,22 @@ public final class TestSummary {
 
     private void print(PrintStream out) {
         out.println("The slowest tests:");
-        outcomes.stream()
-                .sorted(Comparator.comparingDouble(Outcome::seconds).reversed())
-                .limit(SLOWEST)
+        results.stream()
+                .sorted(Comparator.comparingDouble(TestResult::seconds).reversed())
+                .limit(SLOWEST_COUNT)
                 .forEach(test ->
                         out.printf(Locale.ROOT, "  %6.1f s  %s%s%n", test.seconds(), test.suite(), test.name()));
         Map<String, String> flaky = new TreeMap<>();
         Map<String, String> skipped = new TreeMap<>();
-        for (Outcome test : outcomes) {
-            test.flaky().ifPresent(why -> flaky.put(test.suite() + test.name(), why));
-            test.skipped().ifPresent(why -> skipped.putIfAbsent(test.suite(), why));
+        for (TestResult test : results) {
+            test.flaky().ifPresent(reason -> flaky.put(test.suite() + test.name(), reason));
+            test.skipped().ifPresent(reason -> skipped.putIfAbsent(test.suite(), reason));
         }
-        print(out, "Flaky: these failed, and passed when they ran again. Mend them:", flaky);
-        print(out, "Skipped, all or in part:", skipped);
+        printSection(out, "Flaky: these tests failed and then passed on a rerun. Fix them:", flaky);
+        printSection(out, "Skipped, fully or in part:", skipped);
     }
 
-    private static void print(PrintStream out, String title, Map<String, String> reasons) {
+    private static void printSection(PrintStream out, String title, Map<String, String> reasons) {
         if (!reasons.isEmpty()) {
             out.println(title);
             reasons.forEach((tests, reason) -> out.println("  " + tests + ": " + reason));

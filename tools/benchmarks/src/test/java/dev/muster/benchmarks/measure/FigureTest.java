@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 
 class FigureTest {
     @Test
-    void the_ratio_is_of_the_medians_and_ignores_an_outlier() {
+    void ratio_uses_medians_and_ignores_an_outlier() {
         Figure figure = figure(List.of(1.0, 2.0, 90.0), List.of(4.0, 4.0));
 
         assertThat(figure.ratioTo("pekko")).isEqualTo("0.50");
     }
 
     @Test
-    void a_small_ratio_is_not_said_to_be_nothing() {
+    void small_ratio_is_not_rounded_to_zero() {
         assertThat(figure(List.of(1.0), List.of(400.0)).ratioTo("pekko")).isEqualTo("0.00250");
         assertThat(figure(List.of(1.0), List.of(40.0)).ratioTo("pekko")).isEqualTo("0.025");
         assertThat(figure(List.of(0.0), List.of(40.0)).ratioTo("pekko")).isEqualTo("0.00");
@@ -39,7 +39,7 @@ class FigureTest {
     }
 
     @Test
-    void what_took_forever_never_came_and_has_no_ratio() {
+    void infinite_value_is_shown_as_never_and_has_no_ratio() {
         Figure figure = figure(List.of(Double.POSITIVE_INFINITY), List.of(60.0, Double.POSITIVE_INFINITY));
 
         assertThat(figure.describe("pekko")).isEqualTo("never [60..never]");
@@ -49,7 +49,7 @@ class FigureTest {
     }
 
     @Test
-    void a_side_without_rounds_is_refused() {
+    void rejects_a_subject_without_rounds() {
         assertThatThrownBy(() -> figure(List.of(), List.of(1.0)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("wall seconds");

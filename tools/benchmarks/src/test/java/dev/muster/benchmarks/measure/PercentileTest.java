@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class PercentileTest {
     @Test
-    void it_is_one_of_the_values_whatever_their_order() {
+    void percentile_is_one_of_the_values_regardless_of_their_order() {
         double[] values =
                 IntStream.rangeClosed(1, 200).mapToDouble(value -> 201 - value).toArray();
 
@@ -17,7 +17,7 @@ class PercentileTest {
     }
 
     @Test
-    void of_few_values_the_ninety_ninth_is_the_greatest() {
+    void p99_of_a_small_sample_is_the_maximum() {
         assertThat(Percentile.of(new double[] {3, 1, 2}, 0.99)).isEqualTo(3);
         assertThat(Percentile.of(new double[0], 0.99)).isZero();
     }

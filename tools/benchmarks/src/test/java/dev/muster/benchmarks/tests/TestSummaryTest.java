@@ -22,7 +22,7 @@ class TestSummaryTest {
     private Path root;
 
     @Test
-    void names_the_slowest_the_flaky_and_the_skipped_with_the_reason() throws IOException {
+    void lists_the_slowest_flaky_and_skipped_tests_with_reasons() throws IOException {
         report("swim/target/surefire-reports", "TEST-a.B.xml", """
                 <testcase name="quick" classname="a.B" time="0.004"/>
                 <testcase name="slow" classname="a.B" time="1,061.04"><system-out>text</system-out></testcase>
@@ -49,10 +49,10 @@ class TestSummaryTest {
                         "     0.0 s  store/server  CIT",
                         "     0.0 s  store/server  DIT.one",
                         "     0.0 s  store/server  DIT.two",
-                        "Flaky: these failed, and passed when they ran again. Mend them:",
+                        "Flaky: these tests failed and then passed on a rerun. Fix them:",
                         "  store/server  CIT.thrown: no reason was given",
                         "  swim  B.late: expected: 1 but was: 2",
-                        "Skipped, all or in part:",
+                        "Skipped, fully or in part:",
                         "  store/server  CIT: there is no nft",
                         "  store/server  DIT: no disk");
     }
@@ -67,7 +67,7 @@ class TestSummaryTest {
     }
 
     @Test
-    void a_report_that_was_cut_off_is_named() throws IOException {
+    void error_for_a_truncated_report_names_the_file() throws IOException {
         Path cut = report("swim/target/surefire-reports", "TEST-a.B.xml", "<testcase name='x' ");
 
         assertThatThrownBy(this::printed).isInstanceOf(IOException.class).hasMessageStartingWith(cut.toString());

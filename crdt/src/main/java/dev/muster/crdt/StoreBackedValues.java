@@ -1,0 +1,358 @@
+package dev.muster.crdt;
+
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.element.DerivedElements;
+import dev.muster.crdt.keyspace.CounterSlot;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.crdt.keyspace.ValueDeletion;
+import dev.muster.membership.Subscription;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Handles on the values in a map, or on those that are in none. */
+interface StoreBackedValues extends Values {
+    CrdtStore store();
+
+    HandleContext handleContext();
+
+    /** Null for the values that are in none. */
+    @Nullable
+    Key parentMapKey();
+
+    private KeySlot slotFor(String name, Key.Type type) {
+        return store().slot(CrdtStore.requireValidKey(parentMapKey(), name, type));
+    }
+
+    private CounterSlot counterSlotFor(String name, Key.Type type) {
+        return store().counterSlot(CrdtStore.requireValidKey(parentMapKey(), name, type));
+    }
+
+    @Override
+    default Counters counters() {
+        return new Counters() {
+            @Override
+            public CounterHandle get(String key) {
+                return new SlotCounter(counterSlotFor(key, Key.Type.COUNTER), store(), handleContext());
+            }
+
+            @Override
+            public GrowOnlyCounterHandle growOnly(String key) {
+                return new SlotGrowOnlyCounter(
+                        counterSlotFor(key, Key.Type.GROW_ONLY_COUNTER), store(), handleContext());
+            }
+        };
+    }
+
+    @Override
+    default Sets sets() {
+        return new Sets() {
+            @Override
+            public <T> SetHandle<T> get(String key, Element<T> element) {
+                return new SlotSet<>(slotFor(key, Key.Type.SET), element, store(), handleContext());
+            }
+
+            @Override
+            public <T> SetHandle<T> removeWins(String key, Element<T> element) {
+                return new SlotSet<>(slotFor(key, Key.Type.REMOVE_WINS_SET), element, store(), handleContext());
+            }
+
+            @Override
+            public <T> GrowOnlySetHandle<T> growOnly(String key, Element<T> element) {
+                return new SlotSet<>(slotFor(key, Key.Type.GROW_ONLY_SET), element, store(), handleContext());
+            }
+        };
+    }
+
+    @Override
+    default Registers registers() {
+        return new Registers() {
+            @Override
+            public <T> RegisterHandle<T> get(String key, Element<T> element) {
+                return new SlotRegister<>(slotFor(key, Key.Type.REGISTER), element, store(), handleContext());
+            }
+
+            @Override
+            public <T> MultiRegisterHandle<T> multi(String key, Element<T> element) {
+                return new SlotMultiRegister<>(
+                        slotFor(key, Key.Type.MULTI_REGISTER), element, store(), handleContext());
+            }
+        };
+    }
+
+    @Override
+    default Flags flags() {
+        return new Flags() {
+            @Override
+            public FlagHandle get(String key) {
+                return new SlotFlag(slotFor(key, Key.Type.FLAG), store(), handleContext());
+            }
+
+            @Override
+            public FlagHandle disableWins(String key) {
+                return new SlotFlag(slotFor(key, Key.Type.DISABLE_WINS_FLAG), store(), handleContext());
+            }
+        };
+    }
+
+    @Override
+    default Maps maps() {
+        return key -> new SlotMap(slotFor(key, Key.Type.MAP), store(), handleContext());
+    }
+
+    /** Those in no map. */
+    record TopLevel(CrdtStore store, HandleContext handleContext) implements StoreBackedValues {
+        @Override
+        public @Nullable Key parentMapKey() {
+            return null;
+        }
+    }
+
+    /** A counter handle over its slot. */
+    record SlotCounter(CounterSlot slot, CrdtStore store, HandleContext handleContext)
+            implements CounterHandle, SlotNumberHandle {
+        @Override
+        public void add(long amount) {
+            slot.add(amount);
+        }
+
+        @Override
+        public void reset() {
+            store.resetCounter(slot);
+        }
+
+        @Override
+        public long value() {
+            return slot.value();
+        }
+    }
+
+    /** A handle on a counter that only goes up, over its slot. */
+    record SlotGrowOnlyCounter(CounterSlot slot, CrdtStore store, HandleContext handleContext)
+            implements GrowOnlyCounterHandle, SlotNumberHandle {
+        @Override
+        public void add(long amount) {
+            if (amount < 0) {
+                throw new IllegalArgumentException("amount must not be negative, was " + amount);
+            }
+            slot.add(amount);
+        }
+
+        @Override
+        public long value() {
+            return slot.value();
+        }
+    }
+
+    /** A set handle over its slot. */
+    record SlotSet<T>(KeySlot slot, Element<T> element, CrdtStore store, HandleContext handleContext)
+            implements SetHandle<T>, GrowOnlySetHandle<T>, SlotHandle<Set<T>> {
+        @Override
+        public void add(T value) {
+            byte[] bytes = encodeElement(value);
+            store.write(slot.shardNumber(), shard -> setIn(shard).added(store.replica(), bytes));
+        }
+
+        @Override
+        public void remove(T value) {
+            byte[] bytes = encodeElement(value);
+            if (DerivedElements.isDerived(element) && !currentSet().contains(bytes)) {
+                // Otherwise an element that was written with other components could be listed but never removed.
+                DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
+                        .forEach(this::removeEncoded);
+            }
+            removeEncoded(bytes);
+        }
+
+        private void removeEncoded(byte[] bytes) {
+            store.write(slot.shardNumber(), shard -> setIn(shard).removed(store.replica(), bytes));
+        }
+
+        @Override
+        public boolean contains(T value) {
+            return currentSet().contains(encodeElement(value));
+        }
+
+        @Override
+        public int size() {
+            return currentSet().size();
+        }
+
+        @Override
+        public Set<T> values() {
+            return HandleContext.decodeAll(key(), element, currentSet()::forEach);
+        }
+
+        @Override
+        public Set<T> currentValue() {
+            return values();
+        }
+
+        @Override
+        public Subscription subscribe(Consumer<Set<T>> listener) {
+            return handleContext.subscribe(slot, this::values, listener);
+        }
+
+        private ElementSet currentSet() {
+            return setIn(store.shard(slot.shardNumber()));
+        }
+
+        private ElementSet setIn(Shard shard) {
+            return switch (slot.key().type()) {
+                case SET -> AWSet.in(shard, slot.key());
+                case REMOVE_WINS_SET -> RWSet.in(shard, slot.key());
+                case GROW_ONLY_SET -> GSet.in(shard, slot.key());
+                case COUNTER,
+                        GROW_ONLY_COUNTER,
+                        BOUNDED_COUNTER,
+                        REGISTER,
+                        MULTI_REGISTER,
+                        FLAG,
+                        DISABLE_WINS_FLAG,
+                        MAP,
+                        PRESENCE -> throw new AssertionError(slot.key() + " is not a set");
+            };
+        }
+
+        private byte[] encodeElement(T value) {
+            return CrdtStore.requireValidElement(key(), element.encode().apply(value));
+        }
+    }
+
+    /** A register handle over its slot. */
+    record SlotRegister<T>(KeySlot slot, Element<T> element, CrdtStore store, HandleContext handleContext)
+            implements RegisterHandle<T>, SlotHandle<Optional<T>> {
+        @Override
+        public void set(T value) {
+            byte[] bytes = CrdtStore.requireValidElement(key(), element.encode().apply(value));
+            store.write(slot.shardNumber(), shard -> {
+                LWWRegister register = LWWRegister.in(shard, slot.key());
+                return register.written(store.nextTimestampAfter(register.time()), store.replica(), bytes);
+            });
+        }
+
+        @Override
+        public Optional<T> value() {
+            return LWWRegister.in(store.shard(slot.shardNumber()), slot.key())
+                    .value()
+                    .map(bytes -> HandleContext.decode(key(), element, bytes));
+        }
+
+        @Override
+        public Optional<T> currentValue() {
+            return value();
+        }
+
+        @Override
+        public Subscription subscribe(Consumer<Optional<T>> listener) {
+            return handleContext.subscribe(slot, this::value, listener);
+        }
+    }
+
+    /** A handle on a register with several values, over its slot. */
+    record SlotMultiRegister<T>(KeySlot slot, Element<T> element, CrdtStore store, HandleContext handleContext)
+            implements MultiRegisterHandle<T>, SlotHandle<Set<T>> {
+        @Override
+        public void set(T value) {
+            byte[] bytes = CrdtStore.requireValidElement(key(), element.encode().apply(value));
+            store.write(
+                    slot.shardNumber(),
+                    shard -> MVRegister.in(shard, slot.key()).written(store.replica(), bytes));
+        }
+
+        @Override
+        public Set<T> values() {
+            MVRegister register = MVRegister.in(store.shard(slot.shardNumber()), slot.key());
+            return HandleContext.decodeAll(key(), element, register::forEach);
+        }
+
+        @Override
+        public Set<T> currentValue() {
+            return values();
+        }
+
+        @Override
+        public Subscription subscribe(Consumer<Set<T>> listener) {
+            return handleContext.subscribe(slot, this::values, listener);
+        }
+    }
+
+    /** A flag handle over its slot. */
+    record SlotFlag(KeySlot slot, CrdtStore store, HandleContext handleContext)
+            implements FlagHandle, SlotHandle<Boolean> {
+        @Override
+        public void enable() {
+            store.write(slot.shardNumber(), shard -> flagIn(shard).enabled(store.replica()));
+        }
+
+        @Override
+        public void disable() {
+            store.write(slot.shardNumber(), shard -> flagIn(shard).disabled(store.replica()));
+        }
+
+        @Override
+        public boolean isEnabled() {
+            return flagIn(store.shard(slot.shardNumber())).isEnabled();
+        }
+
+        @Override
+        public Boolean currentValue() {
+            return isEnabled();
+        }
+
+        @Override
+        public Subscription subscribe(Consumer<Boolean> listener) {
+            return handleContext.subscribe(slot, this::isEnabled, listener);
+        }
+
+        private Flag flagIn(Shard shard) {
+            return slot.key().type() == Key.Type.FLAG ? EWFlag.in(shard, slot.key()) : DWFlag.in(shard, slot.key());
+        }
+    }
+
+    /** A map handle over its slot; its values are those below its key. */
+    record SlotMap(KeySlot slot, CrdtStore store, HandleContext handleContext)
+            implements MapHandle, StoreBackedValues, SlotHandle<Set<String>> {
+        @Override
+        public Set<String> fields() {
+            Set<String> fields = new LinkedHashSet<>();
+            currentMap().forEachField(fields::add);
+            return Collections.unmodifiableSet(fields);
+        }
+
+        @Override
+        public boolean contains(String field) {
+            return currentMap().contains(field);
+        }
+
+        @Override
+        public void remove(String field) {
+            store.delete(slot.shardNumber(), shard -> ValueDeletion.ofField(shard, slot.key(), field));
+        }
+
+        @Override
+        public Set<String> currentValue() {
+            return fields();
+        }
+
+        @Override
+        public Subscription subscribe(Consumer<Set<String>> listener) {
+            return handleContext.subscribe(slot, this::fields, listener);
+        }
+
+        @Override
+        public Key parentMapKey() {
+            return slot.key();
+        }
+
+        private AWMap currentMap() {
+            return new AWMap(store.shard(slot.shardNumber()), slot.key());
+        }
+    }
+}

@@ -1,0 +1,377 @@
+package dev.muster.crdt.keyspace;
+
+import dev.muster.crdt.AWMap;
+import dev.muster.crdt.LWWRegister;
+import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.SessionToken;
+import dev.muster.crdt.TooLarge;
+import dev.muster.crdt.WrongType;
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.DeltaSplitter;
+import dev.muster.crdt.causal.HybridClock;
+import dev.muster.crdt.causal.HybridTime;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.causal.Write;
+import dev.muster.membership.wire.Unicode;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All shards of this node, shared by the handles, which write from any thread, and the replicator actor. Reads are wait-free on
+ * immutable shards; writers to one shard exclude each other for the length of one join.
+ */
+public final class CrdtStore implements Keyspace {
+    public static final int MAX_KEY_BYTES = 1 << 10;
+    public static final int MAX_ELEMENT_BYTES = 64 << 10;
+
+    /** In nanoseconds, added to any time of this process, it is still a number. */
+    private static final int MAX_DURATION_DAYS = 100;
+
+    /** Of a key that is too large, the error shows so much. */
+    private static final int KEY_CHARACTERS_IN_ERROR = 32;
+
+    private final long replica;
+    private final HybridClock clock;
+    private final LongSupplier wallMillis;
+    private final List<ShardHolder> holders = new ArrayList<>();
+    private final WeakValueMap<Key, KeySlot> slots = new WeakValueMap<>();
+
+    /** The slots that somebody watches, who need not hold them. */
+    private final Set<KeySlot> watchedSlots = ConcurrentHashMap.newKeySet();
+
+    private final Queue<CounterSlot> dirtyCounters = new ConcurrentLinkedQueue<>();
+    private volatile @Nullable SettledReplicas settled;
+
+    /** Where one shard is. */
+    private static final class ShardHolder {
+        /** Written under the lock, read without. */
+        private volatile Shard shard = Shard.EMPTY;
+
+        /** Whether this node has written to it since the last flush. */
+        private volatile boolean isDirty;
+
+        /** Fair, for the sake of those who wait while something takes many steps. */
+        private final ReentrantLock lock = new ReentrantLock(true);
+
+        /** Goes before those who wait if the lock is free, which is much faster when threads contend. */
+        <T> T withLock(Supplier<T> action) {
+            if (!lock.tryLock()) {
+                lock.lock();
+            }
+            try {
+                return action.get();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        /** Returns when all who wait now have had their turn. */
+        @SuppressWarnings("LockNotBeforeTry") // nothing is done while it is held
+        void yieldToWaiters() {
+            lock.lock();
+            lock.unlock();
+        }
+    }
+
+    /**
+     * An empty store.
+     *
+     * @param replica uid of this node's incarnation
+     * @param clock owned by this store from now on
+     */
+    public CrdtStore(long replica, HybridClock clock, LongSupplier wallMillis) {
+        this.replica = replica;
+        this.clock = clock;
+        this.wallMillis = wallMillis;
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            holders.add(new ShardHolder());
+        }
+    }
+
+    public long replica() {
+        return replica;
+    }
+
+    /** The slot of a key, the same for all who hold it; a counter's is a {@link CounterSlot}. */
+    public KeySlot slot(Key key) {
+        KeySlot found = slots.get(key);
+        return found != null ? found : createSlot(key);
+    }
+
+    public CounterSlot counterSlot(Key key) {
+        return (CounterSlot) slot(key);
+    }
+
+    private KeySlot createSlot(Key key) {
+        ShardHolder holder = holders.get(key.shard());
+        return holder.withLock(() -> {
+            requireNoOtherType(holder.shard, key);
+            return slots.computeIfAbsent(key, k -> {
+                KeySlot slot = k.type().isCounter()
+                        ? new CounterSlot(k, watchedSlots, replica, dirtyCounters::add)
+                        : new KeySlot(k, watchedSlots);
+                slot.onShardUpdated(holder.shard);
+                return slot;
+            });
+        });
+    }
+
+    private void requireNoOtherType(Shard shard, Key key) {
+        for (Key.Type type : Key.Type.values()) {
+            Key other = new Key(key.name(), type);
+            boolean isOther = type != key.type() && type != Key.Type.PRESENCE && key.type() != Key.Type.PRESENCE;
+            if (isOther && hasValue(shard, other) && !hasValue(shard, key)) {
+                throw new WrongType(key.name(), key.type().name(), type.name());
+            }
+        }
+    }
+
+    private boolean hasValue(Shard shard, Key key) {
+        return AWMap.isThere(shard, shard.key(key))
+                || (slots.get(key) instanceof CounterSlot counter && counter.isDirty());
+    }
+
+    /** Deletes a value as far as it is seen here. */
+    public void delete(Key key) {
+        delete(key.shard(), shard -> ValueDeletion.ofKey(shard, key));
+    }
+
+    /** Deletes what is found in a shard now. The search takes no lock, and others write between the steps. */
+    public void delete(int shardNumber, Function<Shard, ValueDeletion> planner) {
+        flushCounters();
+        for (Function<Shard, Delta> step : planner.apply(shard(shardNumber)).toSteps(replica)) {
+            holders.get(shardNumber).yieldToWaiters();
+            write(shardNumber, step);
+        }
+    }
+
+    /** Ends the presence sessions of this node. */
+    public void removeLocalPresenceSessions() {
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            write(shardNumber, shard -> {
+                CausalContext.Builder sessions = new CausalContext.Builder();
+                shard.forEachOwnedWrite(shard.context().by(replica), write -> {
+                    if (write.key().type() == Key.Type.PRESENCE) {
+                        sessions.add(write.dot());
+                    }
+                });
+                return shard.removed(replica, sessions.build());
+            });
+        }
+    }
+
+    /** Takes back what was counted, as far as it is seen here. */
+    public void resetCounter(CounterSlot slot) {
+        flushCounters();
+        write(slot.shardNumber(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
+    }
+
+    /** Returns when all that was counted before the call is in the shards, whoever puts it there. */
+    private void flushCounters() {
+        synchronized (dirtyCounters) {
+            // Not until the queue is empty: a hot counter is back in it before its write has ended.
+            for (int remaining = dirtyCounters.size(); remaining > 0; remaining--) {
+                CounterSlot slot = dirtyCounters.remove();
+                write(slot.shardNumber(), slot::drainToDelta);
+            }
+        }
+    }
+
+    /** Whether this node has ever written or counted. */
+    public boolean hasWritten() {
+        flushCounters();
+        return holders.stream().anyMatch(holder -> holder.shard.context().last(replica) > 0);
+    }
+
+    /** The time of a write over a register written at {@code replaced}. */
+    public HybridTime nextTimestampAfter(HybridTime replaced) {
+        synchronized (clock) {
+            return clock.next(wallMillis.getAsLong(), replaced);
+        }
+    }
+
+    /** Makes writes of what was counted, and tells which shards this node wrote to since the last time. */
+    public void drainDirtyShards(IntConsumer onDirtyShard) {
+        flushCounters();
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            ShardHolder holder = holders.get(shardNumber);
+            if (holder.isDirty) {
+                holder.isDirty = false;
+                onDirtyShard.accept(shardNumber);
+            }
+        }
+    }
+
+    @Override
+    public Shard shard(int shardNumber) {
+        return holders.get(shardNumber).shard;
+    }
+
+    @Override
+    public void write(int shardNumber, Function<Shard, Delta> mutator) {
+        ShardHolder holder = holders.get(shardNumber);
+        signalChangedKeys(holder.withLock(() -> {
+            Delta delta = mutator.apply(holder.shard);
+            if (delta.isEmpty()) {
+                return Set.of();
+            }
+            Set<Key> changed = applyDelta(holder, delta);
+            holder.isDirty = true;
+            return changed;
+        }));
+    }
+
+    @Override
+    public void join(int shardNumber, Delta delta) {
+        for (Write write : delta.writes()) {
+            if (write.key().type() == Key.Type.REGISTER) {
+                synchronized (clock) {
+                    clock.observe(wallMillis.getAsLong(), LWWRegister.timeOf(write.content()));
+                }
+            }
+        }
+        ShardHolder holder = holders.get(shardNumber);
+        for (Delta step : DeltaSplitter.split(delta)) {
+            holder.yieldToWaiters();
+            signalChangedKeys(holder.withLock(() -> applyDelta(holder, step)));
+        }
+    }
+
+    @Override
+    public void dropReplacements(int shardNumber, CausalContext dots) {
+        ShardHolder holder = holders.get(shardNumber);
+        holder.withLock(() -> holder.shard = holder.shard.withoutReplacementsIn(dots));
+    }
+
+    @Override
+    public void setSettledReplicas(SettledReplicas settledReplicas) {
+        settled = settledReplicas;
+    }
+
+    /** Replicas that are gone, and of which all members have seen the same. */
+    public SortedSet<Long> settledReplicaIds() {
+        SettledReplicas settledNow = settled;
+        return settledNow == null ? Collections.emptySortedSet() : settledNow.replicas();
+    }
+
+    /** Covers what this node has seen of a key, and what was counted but not flushed yet, also in a map. */
+    public SessionToken createToken(KeySlot slot) {
+        flushCounters();
+        Shard now = shard(slot.shardNumber());
+        SettledReplicas settledNow = settled;
+        CausalContext seen = settledNow == null ? now.context() : now.context().without(settledNow.replicas());
+        // What is in a map has keys of its own, so nothing here tells whether it has changed.
+        boolean isMap = slot.key().type() == Key.Type.MAP;
+        return new SessionToken(
+                new TreeMap<>(Map.of(slot.shardNumber(), seen.filled())),
+                isMap ? 0 : now.key(slot.key()).hash());
+    }
+
+    /** What of a token this node lacks, by whole shards; {@link SessionToken#NONE} if nothing. It may have all without knowing it yet. */
+    public SessionToken missingPartOf(SessionToken token) {
+        SettledReplicas settledNow = settled;
+        if (settledNow == null) {
+            return token;
+        }
+        SortedMap<Integer, CausalContext> missing = new TreeMap<>(token.seen());
+        missing.entrySet()
+                .removeIf(part -> settledNow
+                        .missingDots(part.getValue(), shard(part.getKey()).context())
+                        .isEmpty());
+        return missing.isEmpty() ? SessionToken.NONE : new SessionToken(missing, 0);
+    }
+
+    /** Calls everybody who watches a key, whether it has changed or not. */
+    public void signalAllListeners() {
+        watchedSlots.forEach(KeySlot::signalListeners);
+    }
+
+    private Set<Key> applyDelta(ShardHolder holder, Delta delta) {
+        Shard.Joined joined = holder.shard.join(delta);
+        holder.shard = joined.shard();
+        for (Key key : joined.changed()) {
+            KeySlot slot = slots.get(key);
+            if (slot != null) {
+                slot.onShardUpdated(holder.shard);
+            }
+        }
+        return joined.changed();
+    }
+
+    private void signalChangedKeys(Set<Key> changed) {
+        for (Key key : changed) {
+            for (Key current = key; current != null; current = current.map()) {
+                KeySlot slot = slots.get(current);
+                if (slot != null) {
+                    slot.signalListeners();
+                }
+            }
+        }
+    }
+
+    /** A key given by a user, of a value in a map or in none. */
+    public static Key requireValidKey(@Nullable Key map, String name, Key.Type type) {
+        requireValidKey(name);
+        Key key = map == null ? new Key(name, type) : map.in(name, type);
+        int bytes = key.name().getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > MAX_KEY_BYTES) {
+            throw new TooLarge("key [" + name + "], including the keys of its enclosing maps,", bytes, MAX_KEY_BYTES);
+        }
+        return key;
+    }
+
+    /** Text that may name something. */
+    public static String requireValidKey(String key) {
+        byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+        if (bytes.length > MAX_KEY_BYTES) {
+            throw new TooLarge(
+                    "key [" + Unicode.abbreviate(key, KEY_CHARACTERS_IN_ERROR) + "]", bytes.length, MAX_KEY_BYTES);
+        }
+        if (bytes.length == 0) {
+            throw new IllegalArgumentException("key must have at least 1 byte, had none");
+        }
+        if (key.indexOf(Key.DIVIDER) >= 0) {
+            throw new IllegalArgumentException("key must not contain U+0000");
+        }
+        if (!new String(bytes, StandardCharsets.UTF_8).equals(key)) {
+            throw new IllegalArgumentException("key must be text that UTF-8 can represent");
+        }
+        return key;
+    }
+
+    /** A time that a user wants something to take at most. */
+    public static Duration requireValidDuration(String name, Duration duration) {
+        if (duration.isNegative() || duration.isZero() || duration.compareTo(Duration.ofDays(MAX_DURATION_DAYS)) > 0) {
+            throw new IllegalArgumentException(
+                    name + " must be positive and at most " + MAX_DURATION_DAYS + " days, was " + duration);
+        }
+        return duration;
+    }
+
+    /** The bytes of an element or value given by a user for a key. */
+    public static byte[] requireValidElement(String key, byte[] bytes) {
+        if (bytes.length > MAX_ELEMENT_BYTES) {
+            throw new TooLarge("an element of [" + key + "]", bytes.length, MAX_ELEMENT_BYTES);
+        }
+        return bytes;
+    }
+}

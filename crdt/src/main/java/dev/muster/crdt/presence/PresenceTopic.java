@@ -1,0 +1,142 @@
+package dev.muster.crdt.presence;
+
+import dev.muster.crdt.Presence;
+import dev.muster.crdt.Presence.Count;
+import dev.muster.crdt.Presence.Diff;
+import dev.muster.crdt.Presence.Entry;
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.CoalescingNotifier;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.membership.Subscription;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/** The presence of one topic: a set whose elements are the sessions. */
+final class PresenceTopic implements Presence {
+    private final KeySlot slot;
+    private final CrdtStore store;
+    private final PresenceTopics topics;
+    private final List<CoalescingNotifier> listeners = new CopyOnWriteArrayList<>();
+
+    /** As it was when somebody last asked. */
+    private volatile PresenceState cachedState;
+
+    PresenceTopic(KeySlot slot, CrdtStore store, PresenceTopics topics) {
+        this.slot = slot;
+        this.store = store;
+        this.topics = topics;
+        this.cachedState = emptyState();
+    }
+
+    @Override
+    public String topic() {
+        return slot.key().name();
+    }
+
+    @Override
+    public Session join(String key, Map<String, String> metadata) {
+        return startSession(key, metadata);
+    }
+
+    @Override
+    public Session join(String key, Map<String, String> metadata, Duration lease) {
+        long leaseNanos = CrdtStore.requireValidDuration("lease", lease).toNanos();
+        LocalSession session = startSession(key, metadata);
+        session.enforceLease(leaseNanos);
+        return session;
+    }
+
+    private LocalSession startSession(String key, Map<String, String> metadata) {
+        Entry entry = new Entry(CrdtStore.requireValidKey(key), topics.nextSessionId(), topics.self(), metadata);
+        LocalSession session = new LocalSession(this, topics.timers(), new PresenceElement(entry, 1));
+        session.publish();
+        return session;
+    }
+
+    @Override
+    public List<Entry> list() {
+        return currentState().entries();
+    }
+
+    @Override
+    public List<Entry> list(String key) {
+        return currentState().entries(key);
+    }
+
+    @Override
+    public Count count() {
+        return currentState().count();
+    }
+
+    @Override
+    public Subscription subscribe(Consumer<Diff> listener) {
+        return subscribe(Duration.ZERO, listener);
+    }
+
+    @Override
+    public Subscription subscribe(Duration grace, Consumer<Diff> listener) {
+        return subscribe(grace, Duration.ZERO, listener);
+    }
+
+    @Override
+    public Subscription subscribe(Duration grace, Duration interval, Consumer<Diff> listener) {
+        long graceNanos = grace.isZero()
+                ? 0
+                : CrdtStore.requireValidDuration("grace", grace).toNanos();
+        PresenceListener presenceListener = new PresenceListener(this, graceNanos, listener);
+        CoalescingNotifier notifier =
+                new CoalescingNotifier(topics.handleContext().executor(), interval, presenceListener);
+        listeners.add(notifier);
+        slot.addListener(notifier);
+        return () -> {
+            slot.removeListener(notifier);
+            listeners.remove(notifier);
+            notifier.close();
+        };
+    }
+
+    /** Who is there now. Several readers may compute it at the same time; each gets what is true when it asks. */
+    PresenceState currentState() {
+        PresenceState current =
+                cachedState.updatedTo(store.shard(slot.shardNumber()).key(slot.key()), topics.visibleNodes());
+        cachedState = current;
+        return current;
+    }
+
+    PresenceState emptyState() {
+        return PresenceState.empty(slot.key());
+    }
+
+    PresenceTopics topics() {
+        return topics;
+    }
+
+    /** The listeners have a reason to look again, though nothing was written. */
+    void signalListeners() {
+        listeners.forEach(CoalescingNotifier::signal);
+    }
+
+    /** Writes a version of a session of this node, in the place of the one before if there was one. */
+    void writeSession(PresenceElement.SessionId session, byte[] element) {
+        store.write(
+                slot.shardNumber(),
+                shard -> shard.written(store.replica(), slot.key(), element, dotsOfSession(session, shard)));
+    }
+
+    /** Ends a session of this node. */
+    void removeSession(PresenceElement.SessionId session) {
+        store.write(slot.shardNumber(), shard -> shard.removed(store.replica(), dotsOfSession(session, shard)));
+    }
+
+    private CausalContext dotsOfSession(PresenceElement.SessionId session, Shard shard) {
+        CausalContext.Builder dots = new CausalContext.Builder();
+        shard.key(slot.key())
+                .forEachStartingWith(session.encodedPrefix(), writeSession -> dots.add(writeSession.dot()));
+        return dots.build();
+    }
+}

@@ -1,0 +1,263 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Dot;
+import dev.muster.crdt.causal.Fingerprint;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.membership.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out what a neighbor has and this node lacks, and the other way round, when nobody remembers: the steps of {@link
+ * ReplicationMessage}. A difference that is gone at the second look was a write under way. What is missing is asked of one neighbor at a
+ * time, so a new node gets everything once, not once from everybody.
+ *
+ * <p>Only peers compare their data. Other members exchange summaries just until they are level about departed replicas.
+ *
+ * <p>Not thread safe: the replicator owns it.
+ */
+final class CrdtAntiEntropy {
+    private static final int MAX_CONTEXT_RUNS = 8192;
+    private static final int MAX_DOTS_PER_BRANCH = 32;
+    private static final int SALT_RANGE = 1 << 14;
+    private static final int MAX_INTERVAL_DOUBLINGS = 2;
+
+    /** After so many summaries without a difference the next come half as often, after twice as many a quarter. */
+    private static final int QUIET_ROUNDS_PER_DOUBLING = 4;
+
+    private final Keyspace keyspace;
+    private final CrdtGarbageCollector garbageCollector;
+    private final RandomGenerator random;
+    private final long summaryIntervalNanos;
+    private final long fetchTimeoutNanos;
+
+    /** By shard: who was asked last for what is missing there, and until when nobody else is. */
+    private final @Nullable NodeId[] fetchSources = new NodeId[Key.SHARDS];
+
+    private final long[] fetchDeadlinesNanos = new long[Key.SHARDS];
+
+    CrdtAntiEntropy(
+            Keyspace keyspace, CrdtGarbageCollector garbageCollector, CrdtSettings settings, RandomGenerator random) {
+        this.keyspace = keyspace;
+        this.garbageCollector = garbageCollector;
+        this.random = random;
+        this.summaryIntervalNanos = settings.digestInterval().toNanos();
+        this.fetchTimeoutNanos = 2 * settings.retransmitAfter().toNanos();
+    }
+
+    void tick(long nowNanos, Neighbor neighbor, List<AddressedMessage> outgoing) {
+        if (nowNanos - neighbor.nextSummaryNanos >= 0) {
+            long departedHash = garbageCollector.departedHash();
+            boolean isInSync = neighbor.isInSync(departedHash);
+            if (!isInSync) {
+                neighbor.quietRounds = 0;
+            }
+            scheduleNextSummary(nowNanos, neighbor);
+            if (neighbor.isPeer) {
+                long salt = random.nextInt(SALT_RANGE);
+                outgoing.add(new AddressedMessage(
+                        neighbor.node,
+                        new ReplicationMessage.Summary(salt, hashAllShards(salt), departedHash, isInSync)));
+            } else if (!isInSync || neighbor.awaitsSummary) {
+                neighbor.awaitsSummary = false;
+                outgoing.add(new AddressedMessage(
+                        neighbor.node, new ReplicationMessage.Summary(0, 0, departedHash, isInSync)));
+            }
+        }
+    }
+
+    void receive(long nowNanos, Neighbor from, ReplicationMessage message, List<AddressedMessage> outgoing) {
+        if (message instanceof ReplicationMessage.Summary summary) {
+            onSummary(nowNanos, from, summary, outgoing);
+        } else if (message instanceof ReplicationMessage.ShardHashes shardHashes) {
+            onShardHashes(nowNanos, from, shardHashes, outgoing);
+        } else if (message instanceof ReplicationMessage.FetchMissing fetchMissing) {
+            onFetchMissing(nowNanos, from, fetchMissing, outgoing);
+        } else if (message instanceof ReplicationMessage.BranchDigests branchDigests) {
+            onBranchDigests(from, branchDigests, outgoing);
+        } else if (message instanceof ReplicationMessage.ExpandBranches expandBranches) {
+            sendBranchDigests(from, expandBranches.shard(), expandBranches.branches(), outgoing);
+        } else if (message instanceof ReplicationMessage.CheckDots checkDots) {
+            onCheckDots(from, checkDots, outgoing);
+        } else {
+            throw new AssertionError("Unhandled message " + message);
+        }
+    }
+
+    /** Data of a shard arrived; while it does, no other is asked. */
+    void onDeltaReceived(long nowNanos, Neighbor from, int shard) {
+        if (from.node.equals(fetchSources[shard])) {
+            fetchDeadlinesNanos[shard] = nowNanos + fetchTimeoutNanos;
+        }
+    }
+
+    private void scheduleNextSummary(long nowNanos, Neighbor neighbor) {
+        long interval = summaryIntervalNanos
+                << Math.min(MAX_INTERVAL_DOUBLINGS, neighbor.quietRounds++ / QUIET_ROUNDS_PER_DOUBLING);
+        neighbor.nextSummaryNanos = nowNanos + interval + random.nextLong(summaryIntervalNanos / 4 + 1);
+    }
+
+    private long hashAllShards(long salt) {
+        long sum = 0;
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            sum += Fingerprint.of(shardNumber, keyspace.shard(shardNumber).hash(salt));
+        }
+        return sum;
+    }
+
+    private void onSummary(
+            long nowNanos, Neighbor from, ReplicationMessage.Summary summary, List<AddressedMessage> outgoing) {
+        from.onDepartedHashReported(summary.departedHash());
+        if (!from.isPeer) {
+            if (!summary.isInSync() && summary.departedHash() == garbageCollector.departedHash()) {
+                from.awaitsSummary = true;
+                from.nextSummaryNanos = nowNanos;
+            }
+        } else if (hashAllShards(summary.salt()) == summary.hash()) {
+            for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+                from.onContextReported(shardNumber, keyspace.shard(shardNumber).context());
+            }
+            from.mayDiffer = false;
+            from.mismatchRounds = 0;
+            if (summary.isInSync() || summary.departedHash() != garbageCollector.departedHash()) {
+                scheduleNextSummary(nowNanos, from);
+            } else {
+                // It waits for ours, which was lost or has yet to be sent.
+                from.nextSummaryNanos = nowNanos;
+            }
+        } else if (!from.mayDiffer) {
+            from.markMayDiffer();
+            from.nextSummaryNanos = nowNanos + fetchTimeoutNanos / 4;
+        } else if (nowNanos - from.nextShardHashesNanos >= 0) {
+            from.nextShardHashesNanos =
+                    nowNanos + (summaryIntervalNanos << Math.min(MAX_INTERVAL_DOUBLINGS, from.mismatchRounds++)) / 2;
+            outgoing.add(new AddressedMessage(from.node, buildShardHashes(summary.salt())));
+        }
+    }
+
+    private ReplicationMessage.ShardHashes buildShardHashes(long salt) {
+        List<Long> hashes = new ArrayList<>(Key.SHARDS);
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            hashes.add(keyspace.shard(shardNumber).hash(salt));
+        }
+        return new ReplicationMessage.ShardHashes(salt, hashes);
+    }
+
+    private void onShardHashes(
+            long nowNanos, Neighbor from, ReplicationMessage.ShardHashes theirs, List<AddressedMessage> outgoing) {
+        from.markMayDiffer();
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            boolean differs = keyspace.shard(shardNumber).hash(theirs.salt())
+                    != theirs.hashes().get(shardNumber);
+            if (!differs) {
+                from.onContextReported(shardNumber, keyspace.shard(shardNumber).context());
+            } else if (!isFetching(nowNanos, shardNumber) || from.node.equals(fetchSources[shardNumber])) {
+                fetchMissing(nowNanos, from, shardNumber, theirs.salt(), outgoing);
+            }
+        }
+    }
+
+    private boolean isFetching(long nowNanos, int shard) {
+        return fetchSources[shard] != null && nowNanos - fetchDeadlinesNanos[shard] < 0;
+    }
+
+    /** What this node has seen of a shard, or a part of it if there are too many gaps to tell. */
+    CausalContext truncatedContext(int shardNumber) {
+        return keyspace.shard(shardNumber).context().head(MAX_CONTEXT_RUNS);
+    }
+
+    /** Asks a neighbor for what is missing in a shard. */
+    void fetchMissing(long nowNanos, Neighbor neighbor, int shardNumber, long salt, List<AddressedMessage> outgoing) {
+        fetchSources[shardNumber] = neighbor.node;
+        fetchDeadlinesNanos[shardNumber] = nowNanos + fetchTimeoutNanos;
+        long hash = keyspace.shard(shardNumber).hash(salt);
+        outgoing.add(new AddressedMessage(
+                neighbor.node,
+                new ReplicationMessage.FetchMissing(shardNumber, salt, hash, truncatedContext(shardNumber))));
+    }
+
+    private void onFetchMissing(
+            long nowNanos, Neighbor from, ReplicationMessage.FetchMissing theirs, List<AddressedMessage> outgoing) {
+        Shard shard = keyspace.shard(theirs.shard());
+        from.onContextReported(theirs.shard(), theirs.context());
+        from.addPending(theirs.shard(), shard.context().subtract(from.inFlightDots(theirs.shard())));
+        if (!theirs.context().leq(shard.context())) {
+            if (!isFetching(nowNanos, theirs.shard())) {
+                fetchMissing(nowNanos, from, theirs.shard(), theirs.salt(), outgoing);
+            }
+        } else if (shard.context().equals(theirs.context()) && shard.hash(theirs.salt()) != theirs.hash()) {
+            // Whoever has seen less would drop what was replaced before it gets what came in its place.
+            sendBranchDigests(from, theirs.shard(), List.of(DigestBranch.ROOT), outgoing);
+        }
+    }
+
+    private void sendBranchDigests(
+            Neighbor to, int shardNumber, List<DigestBranch> branches, List<AddressedMessage> outgoing) {
+        List<List<Long>> sums = DigestBranch.childDigests(keyspace.shard(shardNumber), branches);
+        for (int index = 0; index < branches.size(); index++) {
+            outgoing.add(new AddressedMessage(
+                    to.node, new ReplicationMessage.BranchDigests(shardNumber, branches.get(index), sums.get(index))));
+        }
+    }
+
+    private void onBranchDigests(
+            Neighbor from, ReplicationMessage.BranchDigests theirs, List<AddressedMessage> outgoing) {
+        Shard shard = keyspace.shard(theirs.shard());
+        List<DigestBranch> differing = findDifferingChildren(shard, theirs);
+        List<List<Dot>> dotsByBranch = DigestBranch.liveDots(shard, differing, MAX_DOTS_PER_BRANCH + 1);
+        List<DigestBranch> branchesToExpand = new ArrayList<>();
+        CausalContext.Builder dotsToCheck = new CausalContext.Builder();
+        for (int index = 0; index < differing.size(); index++) {
+            if (dotsByBranch.get(index).size() > MAX_DOTS_PER_BRANCH
+                    && !differing.get(index).isDeepest()) {
+                branchesToExpand.add(differing.get(index));
+            } else {
+                dotsByBranch.get(index).forEach(dotsToCheck::add);
+            }
+        }
+        if (!branchesToExpand.isEmpty()) {
+            outgoing.add(new AddressedMessage(
+                    from.node, new ReplicationMessage.ExpandBranches(theirs.shard(), branchesToExpand)));
+        }
+        CausalContext dots = dotsToCheck.build();
+        if (!dots.isEmpty()) {
+            outgoing.add(new AddressedMessage(from.node, new ReplicationMessage.CheckDots(theirs.shard(), dots)));
+        }
+    }
+
+    private static List<DigestBranch> findDifferingChildren(Shard shard, ReplicationMessage.BranchDigests theirs) {
+        List<Long> sums =
+                DigestBranch.childDigests(shard, List.of(theirs.branch())).get(0);
+        List<DigestBranch> differing = new ArrayList<>();
+        for (int digit = 0; digit < DigestBranch.CHILDREN; digit++) {
+            if (!sums.get(digit).equals(theirs.sums().get(digit))) {
+                differing.add(theirs.branch().child(digit));
+            }
+        }
+        return differing;
+    }
+
+    private void onCheckDots(Neighbor from, ReplicationMessage.CheckDots theirs, List<AddressedMessage> outgoing) {
+        Shard shard = keyspace.shard(theirs.shard());
+        CausalContext.Builder live = new CausalContext.Builder();
+        shard.forEachWrite(theirs.dots(), write -> {
+            live.add(write.dot());
+            return true;
+        });
+        CausalContext dead = theirs.dots().intersect(shard.context()).subtract(live.build());
+        if (!dead.isEmpty()) {
+            Delta delta = new Delta(List.of(), List.of(), dead);
+            outgoing.add(new AddressedMessage(
+                    from.node,
+                    new ReplicationMessage.Deltas(
+                            0, List.of(new ReplicationMessage.ShardDelta(theirs.shard(), delta)))));
+        }
+    }
+}

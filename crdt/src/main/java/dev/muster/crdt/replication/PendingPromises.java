@@ -1,0 +1,80 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.Level;
+import dev.muster.crdt.LevelNotReached;
+import dev.muster.crdt.NotCaughtUp;
+import dev.muster.crdt.RightsNotReceived;
+import dev.muster.crdt.replication.ReplicatorActor.Command;
+import dev.muster.crdt.replication.ReplicatorActor.Take;
+import dev.muster.crdt.replication.ReplicatorActor.UndoTake;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** The futures of those who wait for the replicator, by the numbers of their requests. Not thread safe: its actor owns it. */
+final class PendingPromises {
+    private final Map<Long, Promise> promises = new HashMap<>();
+    private final Map<Long, Take> takes = new HashMap<>();
+    private long lastRequestId;
+
+    /** What was promised to whom, and what to say if it cannot be kept. */
+    private record Promise(CompletableFuture<Void> future, Function<WaitOutcome, RuntimeException> failureFactory) {}
+
+    long registerLevelRequest(Level level, CompletableFuture<Void> future) {
+        promises.put(
+                ++lastRequestId,
+                new Promise(future, outcome -> new LevelNotReached(level, outcome.reached(), outcome.needed())));
+        return lastRequestId;
+    }
+
+    long registerSessionCatchUp(CompletableFuture<Void> future) {
+        promises.put(
+                ++lastRequestId,
+                new Promise(
+                        future,
+                        outcome -> new NotCaughtUp(outcome.reached(), outcome.needed(), outcome.isUnsatisfiable())));
+        return lastRequestId;
+    }
+
+    long registerTake(Take take) {
+        takes.put(++lastRequestId, take);
+        return lastRequestId;
+    }
+
+    void onTakeFinished(TakeResult result, ActorRef<Command> actor) {
+        Take take = Objects.requireNonNull(takes.remove(result.requestId()));
+        ReplicatorActor.CALLBACK_EXECUTOR.execute(() -> completeTake(take, result, actor));
+    }
+
+    void onRequestFinished(WaitOutcome outcome) {
+        Promise promise = Objects.requireNonNull(promises.remove(outcome.requestId()));
+        ReplicatorActor.CALLBACK_EXECUTOR.execute(() -> completePromise(promise, outcome));
+    }
+
+    /** Whoever was told meanwhile that it failed, or has given up, must not have taken anything. */
+    private static void completeTake(Take take, TakeResult result, ActorRef<Command> actor) {
+        switch (result.status()) {
+            case TAKEN -> {
+                if (!take.promise().complete(true)) {
+                    actor.tell(new UndoTake(take.key(), take.amount()));
+                }
+            }
+            case INSUFFICIENT_VALUE -> take.promise().complete(false);
+            case RIGHTS_NOT_RECEIVED ->
+                take.promise()
+                        .completeExceptionally(
+                                new RightsNotReceived(take.key().field(), result.rights(), take.amount()));
+        }
+    }
+
+    private static void completePromise(Promise promise, WaitOutcome outcome) {
+        if (outcome.reached() >= outcome.needed()) {
+            promise.future.complete(null);
+        } else {
+            promise.future.completeExceptionally(promise.failureFactory.apply(outcome));
+        }
+    }
+}

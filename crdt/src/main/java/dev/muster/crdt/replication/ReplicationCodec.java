@@ -1,0 +1,209 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.DeltaFormat;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * The wire format of {@link Envelope}: version, sender, receiver, kind of message, body. Equal envelopes have equal bytes.
+ * Every length is bounded before anything is allocated for it.
+ */
+final class ReplicationCodec {
+    /** No frame we send is larger, and none is read that is. Those of Artery have 256 KiB by default, with a header. */
+    static final int MAX_FRAME_BYTES = 240 << 10;
+
+    private static final int WIRE_VERSION = 2;
+
+    /** The least a part of a message of deltas takes. */
+    private static final int MIN_SHARD_DELTA_BYTES = 5;
+
+    private static final int MIN_BRANCH_BYTES = 9;
+
+    private static final int DELTAS = 1;
+    private static final int ACK = 2;
+    private static final int SUMMARY = 3;
+    private static final int SHARD_HASHES = 4;
+    private static final int FETCH_MISSING = 5;
+    private static final int BRANCH_DIGESTS = 6;
+    private static final int EXPAND_BRANCHES = 7;
+    private static final int CHECK_DOTS = 8;
+    private static final int CONTEXT_QUERY = 9;
+    private static final int CONTEXT_REPLY = 10;
+    private static final int RIGHTS_REQUEST = 11;
+    private static final int PERSIST_REQUEST = 12;
+    private static final int PERSIST_ACK = 13;
+
+    private ReplicationCodec() {}
+
+    static byte[] encode(Envelope envelope) {
+        FrameWriter writer = new FrameWriter(WIRE_VERSION);
+        writer.writeFixed64(envelope.from()).writeFixed64(envelope.to());
+        writeMessage(writer, envelope.from(), envelope.message());
+        return writer.toBytes();
+    }
+
+    /**
+     * Reads what {@link #encode} wrote.
+     *
+     * @throws MalformedFrameException if the bytes are no such frame
+     */
+    static Envelope decode(byte[] bytes) {
+        if (bytes.length > MAX_FRAME_BYTES) {
+            throw new MalformedFrameException(
+                    "frame must have at most " + MAX_FRAME_BYTES + " bytes, had " + bytes.length);
+        }
+        try {
+            FrameReader reader = new FrameReader(bytes, WIRE_VERSION);
+            if (reader.version() != WIRE_VERSION) {
+                throw new MalformedFrameException("version must be " + WIRE_VERSION + ", was " + reader.version());
+            }
+            long senderUid = reader.readFixed64();
+            return new Envelope(senderUid, reader.readFixed64(), readMessage(reader, senderUid));
+        } catch (IllegalArgumentException outOfRange) {
+            // The values check themselves; what they refuse cannot have been written by one of us.
+            throw new MalformedFrameException("Frame contains an invalid value: " + outOfRange.getMessage());
+        }
+    }
+
+    private static void writeMessage(FrameWriter writer, long senderUid, ReplicationMessage message) {
+        if (message instanceof ReplicationMessage.Deltas deltas) {
+            writer.writeVarint(DELTAS)
+                    .writeVarint(deltas.batchId())
+                    .writeVarint(deltas.parts().size());
+            for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
+                writer.writeVarint(shardDelta.shard());
+                DeltaFormat.write(writer, senderUid, shardDelta.delta());
+            }
+        } else if (message instanceof ReplicationMessage.Ack ack) {
+            writer.writeVarint(ACK).writeVarint(ack.batchId());
+        } else if (message instanceof ReplicationMessage.Summary summary) {
+            writer.writeVarint(SUMMARY)
+                    .writeVarint(summary.salt())
+                    .writeFixed64(summary.hash())
+                    .writeFixed64(summary.departedHash())
+                    .writeVarint(summary.isInSync() ? 1 : 0);
+        } else if (message instanceof ReplicationMessage.ShardHashes shardHashes) {
+            writer.writeVarint(SHARD_HASHES).writeVarint(shardHashes.salt());
+            shardHashes.hashes().forEach(writer::writeFixed64);
+        } else if (message instanceof ReplicationMessage.FetchMissing fetch) {
+            writer.writeVarint(FETCH_MISSING)
+                    .writeVarint(fetch.shard())
+                    .writeVarint(fetch.salt())
+                    .writeFixed64(fetch.hash());
+            DeltaFormat.write(writer, senderUid, fetch.context());
+        } else if (message instanceof ReplicationMessage.BranchDigests branchDigests) {
+            writer.writeVarint(BRANCH_DIGESTS).writeVarint(branchDigests.shard());
+            writeBranch(writer, branchDigests.branch());
+            branchDigests.sums().forEach(writer::writeFixed64);
+        } else if (message instanceof ReplicationMessage.ExpandBranches expand) {
+            writer.writeVarint(EXPAND_BRANCHES)
+                    .writeVarint(expand.shard())
+                    .writeVarint(expand.branches().size());
+            expand.branches().forEach(branch -> writeBranch(writer, branch));
+        } else if (message instanceof ReplicationMessage.CheckDots check) {
+            writer.writeVarint(CHECK_DOTS).writeVarint(check.shard());
+            DeltaFormat.write(writer, senderUid, check.dots());
+        } else if (message instanceof ReplicationMessage.ContextQuery query) {
+            writer.writeVarint(CONTEXT_QUERY).writeVarint(query.queryId()).writeVarint(query.shard());
+        } else if (message instanceof ReplicationMessage.ContextReply reply) {
+            writer.writeVarint(CONTEXT_REPLY).writeVarint(reply.queryId());
+            DeltaFormat.write(writer, senderUid, reply.context());
+        } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
+            writer.writeVarint(RIGHTS_REQUEST).writeString(rightsRequest.name()).writeVarint(rightsRequest.amount());
+        } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
+            writer.writeVarint(PERSIST_REQUEST).writeVarint(persistRequest.requestId());
+            persistRequest.lastSequences().forEach(writer::writeVarint);
+        } else if (message instanceof ReplicationMessage.PersistAck persistAck) {
+            writer.writeVarint(PERSIST_ACK).writeVarint(persistAck.requestId());
+        } else {
+            throw new AssertionError("Unhandled message " + message);
+        }
+    }
+
+    private static ReplicationMessage readMessage(FrameReader reader, long senderUid) {
+        int kind = (int) reader.readVarintAtMost(Integer.MAX_VALUE);
+        return switch (kind) {
+            case DELTAS -> readDeltas(reader, senderUid);
+            case ACK -> new ReplicationMessage.Ack(reader.readVarint());
+            case SUMMARY ->
+                new ReplicationMessage.Summary(
+                        reader.readVarint(),
+                        reader.readFixed64(),
+                        reader.readFixed64(),
+                        reader.readVarintAtMost(1) == 1);
+            case SHARD_HASHES ->
+                new ReplicationMessage.ShardHashes(reader.readVarint(), readLongs(reader::readFixed64, Key.SHARDS));
+            case FETCH_MISSING -> readFetchMissing(reader, senderUid);
+            case BRANCH_DIGESTS ->
+                new ReplicationMessage.BranchDigests(
+                        readShard(reader), readBranch(reader), readLongs(reader::readFixed64, DigestBranch.CHILDREN));
+            case EXPAND_BRANCHES -> readExpandBranches(reader);
+            case CHECK_DOTS ->
+                new ReplicationMessage.CheckDots(readShard(reader), DeltaFormat.readContext(reader, senderUid));
+            case CONTEXT_QUERY -> new ReplicationMessage.ContextQuery(reader.readVarint(), readShard(reader));
+            case CONTEXT_REPLY ->
+                new ReplicationMessage.ContextReply(reader.readVarint(), DeltaFormat.readContext(reader, senderUid));
+            case RIGHTS_REQUEST ->
+                new ReplicationMessage.RightsRequest(reader.readString(CrdtStore.MAX_KEY_BYTES), reader.readVarint());
+            case PERSIST_REQUEST ->
+                new ReplicationMessage.PersistRequest(reader.readVarint(), readLongs(reader::readVarint, Key.SHARDS));
+            case PERSIST_ACK -> new ReplicationMessage.PersistAck(reader.readVarint());
+            default -> throw new MalformedFrameException("Unknown message kind " + kind);
+        };
+    }
+
+    private static ReplicationMessage readDeltas(FrameReader reader, long senderUid) {
+        long number = reader.readVarint();
+        int count = reader.readCount(Key.SHARDS, MIN_SHARD_DELTA_BYTES);
+        List<ReplicationMessage.ShardDelta> parts = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            parts.add(new ReplicationMessage.ShardDelta(readShard(reader), DeltaFormat.read(reader, senderUid)));
+        }
+        return new ReplicationMessage.Deltas(number, parts);
+    }
+
+    private static ReplicationMessage readFetchMissing(FrameReader reader, long senderUid) {
+        int shard = readShard(reader);
+        long salt = reader.readVarint();
+        long hash = reader.readFixed64();
+        CausalContext context = DeltaFormat.readContext(reader, senderUid);
+        return new ReplicationMessage.FetchMissing(shard, salt, hash, context);
+    }
+
+    private static ReplicationMessage readExpandBranches(FrameReader reader) {
+        int shard = readShard(reader);
+        int count = reader.readCount(DigestBranch.CHILDREN, MIN_BRANCH_BYTES);
+        List<DigestBranch> branches = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            branches.add(readBranch(reader));
+        }
+        return new ReplicationMessage.ExpandBranches(shard, branches);
+    }
+
+    private static void writeBranch(FrameWriter writer, DigestBranch branch) {
+        writer.writeVarint(branch.depth()).writeFixed64(branch.path());
+    }
+
+    private static DigestBranch readBranch(FrameReader reader) {
+        return new DigestBranch((int) reader.readVarintAtMost(Long.SIZE), reader.readFixed64());
+    }
+
+    private static int readShard(FrameReader reader) {
+        return (int) reader.readVarintAtMost(Key.SHARDS - 1);
+    }
+
+    private static List<Long> readLongs(LongSupplier next, int count) {
+        List<Long> longs = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            longs.add(next.getAsLong());
+        }
+        return longs;
+    }
+}

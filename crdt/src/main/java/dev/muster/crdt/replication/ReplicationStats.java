@@ -1,0 +1,17 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.CrdtMetrics;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts of everything that is sent, received or dropped; written by the actor, read by anyone. */
+public final class ReplicationStats {
+    final LongAdder sent = new LongAdder();
+    final LongAdder received = new LongAdder();
+    final LongAdder malformed = new LongAdder();
+    final LongAdder stray = new LongAdder();
+    volatile long bufferedBytes;
+
+    public CrdtMetrics snapshot() {
+        return new CrdtMetrics(sent.sum(), received.sum(), malformed.sum(), stray.sum(), bufferedBytes);
+    }
+}

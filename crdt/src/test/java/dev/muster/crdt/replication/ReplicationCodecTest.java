@@ -1,0 +1,184 @@
+package dev.muster.crdt.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.crdt.AWSet;
+import dev.muster.crdt.OperationLog;
+import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.membership.wire.MalformedFrameException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class ReplicationCodecTest {
+    private static final long A = -7;
+    private static final long B = 12345678901234L;
+    /** One of those who wrote what is in the examples, and neither the first nor the last of them. */
+    private static final long WRITER = 0;
+
+    private static final Shard SHARD = shard(60);
+    /** Behind the version, two nodes, the kind and the shard. */
+    private static final int DEPTH_AT = 1 + 2 * Long.BYTES + 2;
+
+    static Stream<ReplicationMessage> messages() {
+        CausalContext dots = SHARD.context();
+        Delta delta = SHARD.whole();
+        return Stream.of(
+                new ReplicationMessage.Deltas(
+                        3,
+                        List.of(
+                                new ReplicationMessage.ShardDelta(0, delta),
+                                new ReplicationMessage.ShardDelta(255, Delta.EMPTY))),
+                new ReplicationMessage.Ack(77),
+                new ReplicationMessage.Summary(9, -1, -5, true),
+                new ReplicationMessage.ShardHashes(9, Collections.nCopies(Key.SHARDS, 42L)),
+                new ReplicationMessage.FetchMissing(3, 9, -4, dots),
+                new ReplicationMessage.BranchDigests(
+                        3, new DigestBranch(2, 0x45L << 56), Collections.nCopies(DigestBranch.CHILDREN, -1L)),
+                new ReplicationMessage.ExpandBranches(3, List.of(DigestBranch.ROOT, new DigestBranch(1, 0xFL << 60))),
+                new ReplicationMessage.CheckDots(3, dots),
+                new ReplicationMessage.ContextQuery(7, 3),
+                new ReplicationMessage.ContextReply(7, dots),
+                new ReplicationMessage.PersistRequest(7, Collections.nCopies(Key.SHARDS, 300L)),
+                new ReplicationMessage.PersistAck(7),
+                new ReplicationMessage.RightsRequest("stock", 5));
+    }
+
+    /** With writes of every type, by replicas of both signs, and with gaps. */
+    private static Shard shard(int writes) {
+        OperationLog log = new OperationLog("map" + Key.DIVIDER + "key");
+        Random random = new Random(1);
+        Shard shard = Shard.EMPTY;
+        for (int i = 0; i < writes; i++) {
+            Delta delta = log.write(shard, random.nextInt(3) - 1L, random);
+            shard = i % 7 == 0 ? shard : shard.join(delta).shard();
+        }
+        return shard;
+    }
+
+    @Test
+    void there_is_an_example_of_every_kind_of_message() {
+        List<Class<?>> examples = new ArrayList<>();
+        messages().forEach(message -> examples.add(message.getClass()));
+
+        assertThat(examples).containsExactlyInAnyOrder(ReplicationMessage.class.getPermittedSubclasses());
+    }
+
+    @ParameterizedTest
+    @MethodSource("messages")
+    void every_message_round_trips_to_the_same_bytes(ReplicationMessage message) {
+        for (long sender : List.of(A, WRITER)) {
+            Envelope envelope = new Envelope(sender, B, message);
+
+            byte[] frame = ReplicationCodec.encode(envelope);
+
+            assertThat(ReplicationCodec.decode(frame)).isEqualTo(envelope);
+            assertThat(ReplicationCodec.encode(ReplicationCodec.decode(frame))).isEqualTo(frame);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("messages")
+    void mutated_and_truncated_frames_are_either_decoded_or_rejected_as_malformed(ReplicationMessage message) {
+        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, message));
+        int refused = 0;
+        for (int seed = 0; seed < 3000; seed++) {
+            Random random = new Random(seed);
+            byte[] mutated = Arrays.copyOf(frame, random.nextInt(4) == 0 ? random.nextInt(frame.length) : frame.length);
+            for (int flips = random.nextInt(4); flips >= 0 && mutated.length > 0; flips--) {
+                mutated[random.nextInt(mutated.length)] = (byte) random.nextInt(256);
+            }
+            Object read = new ReplicatorSerializer().fromBinary(mutated, "e");
+            assertThat(read).as("seed %d", seed).isInstanceOf(ReplicatorActor.Command.class);
+            refused += read instanceof ReplicatorActor.MalformedFrame ? 1 : 0;
+            if (read instanceof Envelope envelope && envelope.message() instanceof ReplicationMessage.Deltas deltas) {
+                requireThatTheyCanBeJoinedAndRead(deltas);
+            }
+        }
+        assertThat(refused).isPositive();
+    }
+
+    private static void requireThatTheyCanBeJoinedAndRead(ReplicationMessage.Deltas deltas) {
+        OperationLog log = new OperationLog("map" + Key.DIVIDER + "key");
+        for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
+            assertThat(log.shown(SHARD.join(shardDelta.delta()).shard())).hasSize(8);
+        }
+    }
+
+    @Test
+    void an_oversized_frame_is_rejected_without_being_parsed() {
+        assertThatThrownBy(() -> ReplicationCodec.decode(new byte[ReplicationCodec.MAX_FRAME_BYTES + 1]))
+                .isInstanceOf(MalformedFrameException.class)
+                .hasMessageContaining("245760");
+    }
+
+    /** It had the replicas in other places, so that a frame might be read as what it is not. */
+    @Test
+    void a_version_1_frame_is_rejected() {
+        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.Ack(7)));
+        frame[0] = 1;
+
+        assertThatThrownBy(() -> ReplicationCodec.decode(frame))
+                .isInstanceOf(MalformedFrameException.class)
+                .hasMessage("version must be 2, was 1");
+    }
+
+    @Test
+    void digests_of_a_branch_without_children_are_rejected() {
+        ReplicationMessage root = new ReplicationMessage.BranchDigests(
+                3, DigestBranch.ROOT, Collections.nCopies(DigestBranch.CHILDREN, 0L));
+        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, root));
+        assertThat(frame[DEPTH_AT]).isZero();
+        frame[DEPTH_AT] = 15;
+
+        assertThatThrownBy(() -> ReplicationCodec.decode(frame))
+                .isInstanceOf(MalformedFrameException.class)
+                .hasMessageContaining("branch must have children");
+    }
+
+    @Test
+    void deltas_are_small() {
+        Key counter = new Key("k", Key.Type.COUNTER);
+        Key set = new Key("k", Key.Type.SET);
+        byte[] uuid = "123e4567-e89b-12d3-a456-426614174000".getBytes(StandardCharsets.UTF_8);
+
+        assertThat(bytes(PNCounter.in(SHARD, counter).totalled(1, 1000))).isLessThanOrEqualTo(48);
+        assertThat(bytes(AWSet.in(SHARD, set).added(1, uuid))).isLessThanOrEqualTo(32 + uuid.length);
+    }
+
+    private static int bytes(Delta delta) {
+        return ReplicationCodec.encode(new Envelope(
+                        1, B, new ReplicationMessage.Deltas(1, List.of(new ReplicationMessage.ShardDelta(0, delta)))))
+                .length;
+    }
+
+    @Test
+    void equal_shards_with_different_histories_have_equal_bytes() {
+        Key key = new Key("set", Key.Type.SET);
+        Delta left = AWSet.in(Shard.EMPTY, key).added(1, new byte[] {1});
+        Delta right = AWSet.in(Shard.EMPTY, key).added(2, new byte[] {2});
+        Shard one = Shard.EMPTY.join(left).shard().join(right).shard();
+        Shard two = Shard.EMPTY.join(right).shard().join(left).shard();
+
+        assertThat(ReplicationCodec.encode(new Envelope(
+                        A,
+                        B,
+                        new ReplicationMessage.Deltas(1, List.of(new ReplicationMessage.ShardDelta(0, one.whole()))))))
+                .isEqualTo(ReplicationCodec.encode(new Envelope(
+                        A,
+                        B,
+                        new ReplicationMessage.Deltas(1, List.of(new ReplicationMessage.ShardDelta(0, two.whole()))))));
+    }
+}

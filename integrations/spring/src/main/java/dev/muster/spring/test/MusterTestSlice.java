@@ -1,0 +1,49 @@
+package dev.muster.spring.test;
+
+import dev.muster.sharding.Entity;
+import dev.muster.spring.NodeCustomizer;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.TypeExcludeFilter;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.type.classreading.MetadataReader;
+import org.springframework.core.type.classreading.MetadataReaderFactory;
+import org.springframework.core.type.filter.AssignableTypeFilter;
+import org.springframework.core.type.filter.TypeFilter;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.test.context.MergedContextConfiguration;
+
+/** Keeps from the component scan what is no part of a {@link MusterTest}. Boot's annotation for that is in another package in each of its versions. */
+final class MusterTestSlice extends TypeExcludeFilter implements ContextCustomizerFactory, ContextCustomizer {
+    private static final TypeFilter ENTITY_FILTER = new AssignableTypeFilter(Entity.class);
+    private static final TypeFilter CUSTOMIZER_FILTER = new AssignableTypeFilter(NodeCustomizer.class);
+
+    @Override
+    public ContextCustomizer createContextCustomizer(Class<?> test, List<ContextConfigurationAttributes> attributes) {
+        return this;
+    }
+
+    @Override
+    public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+        context.getBeanFactory().registerSingleton(MusterTestSlice.class.getName(), this);
+    }
+
+    @Override
+    public boolean match(MetadataReader type, MetadataReaderFactory types) throws IOException {
+        return !ENTITY_FILTER.match(type, types) && !CUSTOMIZER_FILTER.match(type, types);
+    }
+
+    /** Tests whose customizers are equal share a context. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof MusterTestSlice;
+    }
+
+    @Override
+    public int hashCode() {
+        return MusterTestSlice.class.hashCode();
+    }
+}

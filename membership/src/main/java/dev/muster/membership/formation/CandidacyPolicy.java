@@ -1,0 +1,145 @@
+package dev.muster.membership.formation;
+
+import dev.muster.membership.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether a node may ask for votes now, and if not, why. Keeps no state. */
+final class CandidacyPolicy {
+    private final NodeId self;
+    private final FormationSettings settings;
+    private final RecordedClusterTracker recordedCluster;
+    private final Set<FormationRule> disabledRules;
+
+    CandidacyPolicy(
+            NodeId self,
+            FormationSettings settings,
+            RecordedClusterTracker recordedCluster,
+            Set<FormationRule> disabledRules) {
+        this.recordedCluster = recordedCluster;
+        this.self = self;
+        this.settings = settings;
+        this.disabledRules = disabledRules;
+    }
+
+    /**
+     * What stands in the way, as a sentence for people; null if nothing does.
+     *
+     * @param maturity of this node
+     */
+    @Nullable
+    String findBlockingReason(long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
+        if (!view.hasLookupResult()) {
+            return "is waiting for the first lookup of its contact points";
+        }
+        if (!view.isSelfContactPoint()) {
+            return "is not one of its contact points [" + FormationAttempt.formatContacts(view.contacts())
+                    + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes(view);
+        }
+        String storeReason = recordedCluster.findBlockingReason(nowNanos);
+        if (storeReason != null) {
+            return storeReason;
+        }
+        if (settings.initialNodes() == 1 && view.isSelfOnlyContactPoint()) {
+            return null;
+        }
+        List<NodeId> forming = view.liveContactPeersOfKind(AdvertisedState.Kind.FORMING);
+        if (!forming.isEmpty()) {
+            return "is waiting while " + FormationAttempt.formatAddresses(forming) + " tries to form a cluster";
+        }
+        if (!disabledRules.contains(FormationRule.QUORUM)) {
+            String quorumReason = findQuorumBlockingReason(view, maturity);
+            if (quorumReason != null) {
+                return quorumReason;
+            }
+        }
+        NodeId lowest = lowestEligibleNode(view);
+        if (!lowest.equals(self) && !recordedCluster.isOwnAttempt()) {
+            return "is waiting for " + lowest.address() + ", which has the lowest address, to form a cluster";
+        }
+        long stableAtNanos = view.stableSinceNanos() + settings.stableFor().toNanos();
+        if (nowNanos - stableAtNanos < 0 && !disabledRules.contains(FormationRule.STABLE_VIEW)) {
+            return "is waiting until the live contact points have been stable for "
+                    + settings.stableFor().toMillis() + " ms";
+        }
+        return null;
+    }
+
+    /** How many must vote and join. */
+    int quorumSize() {
+        return recordedCluster.quorumSize(settings.initialNodes());
+    }
+
+    private @Nullable String findQuorumBlockingReason(FormationView view, FormationMessage.Maturity maturity) {
+        int quorumSize = quorumSize();
+        if (view.liveContacts().size() < quorumSize) {
+            return "sees " + view.liveContacts().size() + " of the " + quorumSize
+                    + " required contact points (initial-nodes); no node was found at ["
+                    + FormationAttempt.formatContacts(view.missingContacts()) + "]";
+        }
+        if (areAllSeedsLiveAndUnformed(view)) {
+            return null;
+        }
+        int matureCount = view.liveContactPeersOfKind(AdvertisedState.Kind.UNFORMED)
+                        .size()
+                + view.liveContactPeersOfKind(AdvertisedState.Kind.JOINER).size()
+                + (maturity == FormationMessage.Maturity.MATURE ? 1 : 0);
+        if (matureCount < quorumSize) {
+            return "is waiting until " + quorumSize + " contact points have been running for "
+                    + settings.youngPeriod().toMillis()
+                    + " ms, because they may have voted before a restart; no node was found at ["
+                    + FormationAttempt.formatContacts(view.missingContacts()) + "]";
+        }
+        return maturity == FormationMessage.Maturity.MATURE
+                ? null
+                : "is waiting until it has been running for "
+                        + settings.youngPeriod().toMillis() + " ms, because it may have voted before a restart";
+    }
+
+    /** Whether the contact points are known to be all there are, and all of them are here and of no cluster. */
+    private boolean areAllSeedsLiveAndUnformed(FormationView view) {
+        int unformedCount = view.isSelfContactPoint() ? 1 : 0;
+        for (AdvertisedState.Kind kind :
+                List.of(AdvertisedState.Kind.YOUNG, AdvertisedState.Kind.UNFORMED, AdvertisedState.Kind.JOINER)) {
+            unformedCount += view.liveContactPeersOfKind(kind).size();
+        }
+        return settings.source() instanceof ContactSource.Listed
+                && view.areAllContactsCoveredBy(view.liveContacts())
+                && unformedCount == view.liveContacts().size();
+    }
+
+    /** Whether the votes suffice to form a cluster. */
+    boolean hasQuorum(FormationAttempt attempt, FormationView view, FormationMessage.Maturity maturity) {
+        var votersWithSelf = attempt.voters();
+        votersWithSelf.add(self);
+        if (disabledRules.contains(FormationRule.VOTES)) {
+            return true;
+        }
+        if (disabledRules.contains(FormationRule.QUORUM)) {
+            return attempt.pendingNodes().isEmpty();
+        }
+        int matureCount = attempt.countMatureVotes() + (maturity == FormationMessage.Maturity.MATURE ? 1 : 0);
+        return matureCount >= quorumSize()
+                || (settings.source() instanceof ContactSource.Listed
+                        && votersWithSelf.size() >= settings.initialNodes()
+                        && view.areAllContactsCoveredBy(votersWithSelf));
+    }
+
+    private NodeId lowestEligibleNode(FormationView view) {
+        List<NodeId> eligible = new ArrayList<>(view.liveContactPeersOfKind(AdvertisedState.Kind.UNFORMED));
+        if (areAllSeedsLiveAndUnformed(view)) {
+            eligible.addAll(view.liveContactPeersOfKind(AdvertisedState.Kind.YOUNG));
+        }
+        eligible.add(self);
+        eligible.sort(null);
+        return eligible.get(0);
+    }
+
+    private static String describeVisibleNodes(FormationView view) {
+        return view.peerCount() == 0
+                ? "it sees no other node"
+                : "it sees " + view.peerCount() + " other nodes, none of which is a cluster member";
+    }
+}

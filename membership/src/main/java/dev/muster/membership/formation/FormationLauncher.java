@@ -1,0 +1,110 @@
+package dev.muster.membership.formation;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.Witness;
+import dev.muster.membership.discovery.ContactPointSearch;
+import dev.muster.membership.discovery.SelfAliasDiscovery;
+import dev.muster.membership.lease.ClusterRecordClient;
+import dev.muster.membership.lease.DowningConfig;
+import dev.muster.membership.lease.DowningExtension;
+import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.swim.SwimFailureDetector;
+import dev.muster.membership.swim.SwimOutput;
+import dev.muster.membership.wire.ControlTransport;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.Cluster;
+import org.jspecify.annotations.Nullable;
+
+/** Puts the parts of formation together. */
+public final class FormationLauncher {
+    private static final String ACTOR_NAME = "muster-formation";
+
+    private FormationLauncher() {}
+
+    /**
+     * Starts formation in {@code system}.
+     *
+     * @param admission completes once this node may join those nodes
+     * @param witness the store that all nodes share; null if they share none
+     * @throws IllegalStateException if SWIM does not run there
+     */
+    public static FormationStatus start(
+            ExtendedActorSystem system,
+            FormationSettings settings,
+            Function<List<NodeId>, CompletionStage<?>> admission,
+            @Nullable Witness witness) {
+        SwimExtension swim = SwimExtension.get(system);
+        NodeId self = swim.self()
+                .orElseThrow(() -> new IllegalStateException(
+                        SwimExtension.FAILURE_DETECTOR_KEY + " must be " + SwimFailureDetector.class.getName()
+                                + ", because cluster formation finds other nodes through the SWIM failure detector"));
+        Executor blockingExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
+        FormationStatus status = new FormationStatus(blockingExecutor);
+        Duration maxLeaseDuration = witness == null ? null : maxLeaseDuration(system);
+        ClusterRecordClient recordClient = witness == null || maxLeaseDuration == null
+                ? null
+                : new ClusterRecordClient(witness, self, blockingExecutor);
+        SelfAliasDiscovery aliasDiscovery = new SelfAliasDiscovery(
+                ContactSourceReader.createDiscovery(settings.source()),
+                self.contactPoint(),
+                SelfAliasDiscovery.readBindAddress(
+                        self.contactPoint(), system.settings().config()));
+        NodeStartTime startTime =
+                new NodeStartTime(self, System.nanoTime(), Instant.now().getEpochSecond());
+        FormationActor.Dependencies dependencies = new FormationActor.Dependencies(
+                self,
+                new FormationProtocol(startTime, settings, maxLeaseDuration, new SecureRandom()),
+                settings,
+                new FormationCodec(swim.clusterName()),
+                new ControlTransport(system, ACTOR_NAME),
+                swim,
+                Cluster.get(system),
+                DowningExtension.get(system),
+                aliasDiscovery,
+                new ContactPointSearch(self.contactPoint(), aliasDiscovery, swim::setContactPoints),
+                blockingExecutor,
+                admission,
+                status,
+                recordClient);
+        system.systemActorOf(createProps(dependencies), ACTOR_NAME);
+        return status;
+    }
+
+    /**
+     * How long a member that has lost touch with the others may act; null where leases are not counted by the record.
+     */
+    private static @Nullable Duration maxLeaseDuration(ExtendedActorSystem system) {
+        if (!DowningExtension.get(system).isLeaseRequired()) {
+            return null;
+        }
+        DowningSettings downing = DowningConfig.of(system.settings().config()).settings();
+        return downing.usesClusterRecord() ? downing.lease().plus(downing.guard()) : null;
+    }
+
+    private static Props createProps(FormationActor.Dependencies dependencies) {
+        Behavior<FormationActor.Command> behavior = Behaviors.setup(context -> {
+            dependencies.swim().addListener(output -> {
+                if (output instanceof SwimOutput.MemberChanged changed) {
+                    context.getSelf().tell(new FormationActor.PeerUpdated(changed.after()));
+                }
+            });
+            return FormationActor.create(dependencies);
+        });
+        return SwimExtension.clusterActorProps(
+                FormationActor.Command.class,
+                FormationActor.FrameReceived::new,
+                FormationActor.ClusterEventReceived::new,
+                behavior);
+    }
+}

@@ -1,0 +1,113 @@
+package dev.muster.membership.formation;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a node says of itself, when it changes: its standing to the group, and to people what it waits for ("this node ..."). */
+final class FormationStateReporter {
+    private final CandidacyPolicy candidacyPolicy;
+    private final FormationView view;
+    private final FormationCandidate candidate;
+    private final FormationVoter voter;
+    private AdvertisedState.LeaseStatus lease = AdvertisedState.LeaseStatus.UNKNOWN;
+    private @Nullable AdvertisedState lastAdvertised;
+    private String statusText = "";
+    private String outReason = "";
+
+    FormationStateReporter(
+            CandidacyPolicy candidacyPolicy, FormationView view, FormationCandidate candidate, FormationVoter voter) {
+        this.candidacyPolicy = candidacyPolicy;
+        this.view = view;
+        this.candidate = candidate;
+        this.voter = voter;
+    }
+
+    void setHasLease(boolean hasLease) {
+        lease = hasLease ? AdvertisedState.LeaseStatus.VALID : AdvertisedState.LeaseStatus.NONE;
+    }
+
+    void setOutReason(String reason) {
+        outReason = reason;
+    }
+
+    AdvertisedState advertisedState() {
+        return lastAdvertised == null ? AdvertisedState.withoutCluster(AdvertisedState.Kind.YOUNG) : lastAdvertised;
+    }
+
+    String statusText() {
+        return statusText;
+    }
+
+    void reportChanges(
+            long nowNanos,
+            FormationStage stage,
+            FormationMessage.Maturity maturity,
+            TargetCluster target,
+            List<FormationOutput> outputs) {
+        AdvertisedState advertisedState = computeAdvertisedState(stage, maturity, target);
+        if (!advertisedState.equals(lastAdvertised)) {
+            lastAdvertised = advertisedState;
+            outputs.add(new FormationOutput.Advertise(advertisedState));
+        }
+        String text = describeStatus(nowNanos, stage, maturity, target);
+        if (!text.equals(statusText)) {
+            statusText = text;
+            outputs.add(new FormationOutput.ReportStatus(text));
+        }
+    }
+
+    private AdvertisedState computeAdvertisedState(
+            FormationStage stage, FormationMessage.Maturity maturity, TargetCluster target) {
+        AdvertisedState.Kind matureKind =
+                view.isSelfContactPoint() ? AdvertisedState.Kind.UNFORMED : AdvertisedState.Kind.JOINER;
+        return switch (stage) {
+            case FOUNDING, INVITED -> AdvertisedState.forming(target.clusterId());
+            case MEMBER -> AdvertisedState.member(target.clusterId(), lease);
+            case OUT -> AdvertisedState.withoutCluster(AdvertisedState.Kind.OUT);
+            case SEEKING, ATTEMPTING, JOINING ->
+                AdvertisedState.withoutCluster(
+                        maturity == FormationMessage.Maturity.YOUNG ? AdvertisedState.Kind.YOUNG : matureKind);
+        };
+    }
+
+    /** Empty when all is well. */
+    private String describeStatus(
+            long nowNanos, FormationStage stage, FormationMessage.Maturity maturity, TargetCluster target) {
+        String others = describeOtherClusters(target.clusterId());
+        return switch (stage) {
+            case SEEKING -> describeSeeking(nowNanos, maturity);
+            case ATTEMPTING -> "is requesting votes from its contact points";
+            case FOUNDING ->
+                "has formed a cluster and is waiting for it to reach " + candidacyPolicy.quorumSize() + " members";
+            case INVITED ->
+                "is joining the cluster that " + FormationAttempt.formatAddresses(target.joinNodes()) + " is forming";
+            case JOINING ->
+                "is joining cluster " + Long.toHexString(target.clusterId()) + " through "
+                        + FormationAttempt.formatAddresses(target.joinNodes()) + others;
+            case MEMBER ->
+                others.isEmpty() ? "" : "is a member of cluster " + Long.toHexString(target.clusterId()) + others;
+            case OUT -> outReason;
+        };
+    }
+
+    private String describeSeeking(long nowNanos, FormationMessage.Maturity maturity) {
+        if (voter.hasVoted()) {
+            return "has voted for " + voter.currentVote().candidate().address() + ", which is trying to form a cluster";
+        }
+        String blockingReason = candidacyPolicy.findBlockingReason(nowNanos, view, maturity);
+        return blockingReason != null
+                ? blockingReason
+                : "will retry forming a cluster shortly; the last attempt failed: " + candidate.lastFailure();
+    }
+
+    private String describeOtherClusters(long clusterId) {
+        List<String> others = new ArrayList<>();
+        view.visibleMembersByCluster().forEach((id, count) -> {
+            if (id != clusterId) {
+                others.add(Long.toHexString(id) + " with " + count + " visible members");
+            }
+        });
+        return others.isEmpty() ? "" : "; another cluster exists: " + String.join(", ", others);
+    }
+}

@@ -1,0 +1,132 @@
+package dev.muster.membership.lease;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Accusation;
+import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.DirectConnections;
+import dev.muster.membership.downing.Phase;
+import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Voter;
+import dev.muster.membership.swim.Isolation;
+import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.swim.Status;
+import dev.muster.membership.swim.SwimOutput;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
+import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
+import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
+import org.apache.pekko.cluster.ClusterEvent.ReachabilityChanged;
+import org.apache.pekko.cluster.ClusterEvent.SeenChanged;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.Reachability;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Puts together what Pekko's cluster and SWIM tell, as downing wants to see it. Two of Pekko's events are not public API: who does not
+ * reach whom, and who has seen the newest state. Pekko's own resolver lives on them, too. Not thread safe.
+ */
+final class ClusterViewBuilder {
+    private final String dataCenter;
+    private final SortedMap<NodeId, Voter> voters = new TreeMap<>();
+    private final SortedMap<NodeId, Status> statuses = new TreeMap<>();
+    private final SortedSet<NodeId> membersBehindProxy = new TreeSet<>();
+    private SortedSet<Accusation> accusations = Collections.emptySortedSet();
+    private SortedSet<NodeId> seen = Collections.emptySortedSet();
+    private Isolation isolation = Isolation.CONNECTED;
+
+    /** Sees members of {@code dataCenter} only, as others decide for themselves. */
+    ClusterViewBuilder(String dataCenter) {
+        this.dataCenter = dataCenter;
+    }
+
+    /** Follows an event of the cluster. */
+    void apply(ClusterDomainEvent event) {
+        if (event instanceof MemberEvent change && change.member().dataCenter().equals(dataCenter)) {
+            Voter voter = toVoter(change.member());
+            if (change instanceof MemberRemoved) {
+                voters.remove(voter.node());
+                membersBehindProxy.remove(voter.node());
+            } else {
+                voters.put(voter.node(), voter);
+                if (change.member().hasRole(DirectConnections.BEHIND_PROXY_ROLE)) {
+                    membersBehindProxy.add(voter.node());
+                }
+            }
+        } else if (event instanceof ReachabilityChanged change) {
+            accusations = toAccusations(change.reachability());
+        } else if (event instanceof SeenChanged change) {
+            seen = findMembersAt(CollectionConverters.asJava(change.seenBy()));
+        }
+    }
+
+    /** Follows what SWIM finds out. */
+    void apply(SwimOutput output) {
+        if (output instanceof SwimOutput.MemberChanged changed) {
+            if (changed.after().status().isFinal()) {
+                statuses.remove(changed.after().node());
+            } else {
+                statuses.put(changed.after().node(), changed.after().status());
+            }
+        } else if (output instanceof SwimOutput.IsolationChanged changed) {
+            isolation = changed.isolation();
+        }
+    }
+
+    /** Whether a member says that something stands before its port. */
+    boolean isBehindProxy(NodeId node) {
+        return membersBehindProxy.contains(node);
+    }
+
+    /** All that is seen now. */
+    Picture build() {
+        return new Picture(Census.of(voters.values()), accusations, seen, statuses, isolation);
+    }
+
+    private static SortedSet<Accusation> toAccusations(Reachability reachability) {
+        SortedSet<Accusation> accusations = new TreeSet<>();
+        for (Reachability.Record entry : CollectionConverters.asJava(reachability.records())) {
+            if (!entry.status().equals(Reachability.Reachable$.MODULE$)) {
+                accusations.add(new Accusation(
+                        MembershipView.toNodeId(entry.observer()), MembershipView.toNodeId(entry.subject())));
+            }
+        }
+        return accusations;
+    }
+
+    /** Pekko names only addresses here; where two runs had the same one, the older is gone before the newer is a member. */
+    private SortedSet<NodeId> findMembersAt(Iterable<Address> addresses) {
+        SortedSet<String> hostsAndPorts = new TreeSet<>();
+        addresses.forEach(address -> hostsAndPorts.add(
+                address.getHost().orElseThrow() + ":" + address.getPort().orElseThrow()));
+        SortedSet<NodeId> nodes = new TreeSet<>(voters.keySet());
+        nodes.removeIf(node -> !hostsAndPorts.contains(node.address()));
+        return nodes;
+    }
+
+    private static Voter toVoter(Member member) {
+        return new Voter(
+                MembershipView.toNodeId(member.uniqueAddress()),
+                toPhase(member.status()),
+                member.upNumber(),
+                MembershipView.applicationRoles(member.getRoles()));
+    }
+
+    private static Phase toPhase(MemberStatus status) {
+        if (status.equals(MemberStatus.joining())) {
+            return Phase.JOINING;
+        } else if (status.equals(MemberStatus.weaklyUp())) {
+            return Phase.WEAKLY_UP;
+        } else if (MembershipView.isUp(status)) {
+            return Phase.UP;
+        } else if (status.equals(MemberStatus.leaving())) {
+            return Phase.LEAVING;
+        }
+        return status.equals(MemberStatus.exiting()) ? Phase.EXITING : Phase.DOWN;
+    }
+}

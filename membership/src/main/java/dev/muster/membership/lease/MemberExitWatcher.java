@@ -1,0 +1,82 @@
+package dev.muster.membership.lease;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.DowningActor.Command;
+import dev.muster.membership.lease.DowningActor.ConnectionClosed;
+import dev.muster.membership.lease.DowningActor.PortProbed;
+import dev.muster.membership.lease.DowningActor.ProcessExited;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+
+/**
+ * Tells {@link DowningActor} what the operating system knows of other members' processes: by their locks, their ports, and
+ * connections that end. Not thread safe: that actor owns it.
+ */
+final class MemberExitWatcher {
+    private final ActorContext<Command> context;
+    private final Executor blockingExecutor;
+    private final Map<NodeId, ActorRef> livenessConnections = new HashMap<>();
+    private final NodeFileLocks fileLocks = new NodeFileLocks();
+    private final Set<NodeId> knownMembers = new HashSet<>();
+
+    MemberExitWatcher(ActorContext<Command> context, Executor blockingExecutor) {
+        this.context = context;
+        this.blockingExecutor = blockingExecutor;
+    }
+
+    /** These are the members now. */
+    void onMembersChanged(Set<NodeId> members) {
+        knownMembers.retainAll(members);
+        fileLocks.retainMembers(members);
+        for (NodeId node : members) {
+            if (knownMembers.add(node)) {
+                blockingExecutor.execute(() -> fileLocks.noteIfRunningLocally(node));
+            }
+        }
+    }
+
+    /** Holds a connection to each of {@code targets}, and to nobody else. */
+    void updateLivenessConnections(Set<NodeId> targets) {
+        livenessConnections.entrySet().removeIf(connection -> {
+            boolean isObsolete = !targets.contains(connection.getKey());
+            if (isObsolete) {
+                Adapter.stop(context, connection.getValue());
+            }
+            return isObsolete;
+        });
+        for (NodeId node : targets) {
+            livenessConnections.computeIfAbsent(node, target -> {
+                ActorRef self = Adapter.toClassic(context.getSelf());
+                return Adapter.actorOf(
+                        context,
+                        LivenessConnection.props(
+                                target, () -> self.tell(new ConnectionClosed(target), ActorRef.noSender())));
+            });
+        }
+    }
+
+    /** Only where {@code isDirect} does a refusal come from the member's own host. */
+    void startProbe(NodeId node, boolean isDirect) {
+        context.pipeToSelf(
+                CompletableFuture.supplyAsync(() -> checkLockThenPort(node, isDirect), blockingExecutor),
+                (result, failure) -> failure == null ? result : new PortProbed(node, PortStatus.INCONCLUSIVE));
+    }
+
+    /** Blocks. */
+    private Command checkLockThenPort(NodeId node, boolean isDirect) {
+        if (fileLocks.hasExited(node)) {
+            return new ProcessExited(node);
+        }
+        PortStatus portStatus = PortProber.probe(node, PortProber.TIMEOUT_MILLIS);
+        return new PortProbed(
+                node, portStatus == PortStatus.REFUSED && !isDirect ? PortStatus.INCONCLUSIVE : portStatus);
+    }
+}

@@ -1,0 +1,111 @@
+package dev.muster.membership.log;
+
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Texts of users and of other nodes as they may stand in a log: nothing in them begins a line, colors one or turns its order round. Such
+ * characters are written as in Java, a line feed as {@code \n}.
+ */
+public final class LogSanitizer {
+    private static final String BIDI_CONTROLS = "\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069";
+
+    private LogSanitizer() {}
+
+    /** {@code text}, or the same object if nothing in it does harm. */
+    public static String sanitize(String text) {
+        for (int index = 0; index < text.length(); index++) {
+            if (needsEscaping(text.charAt(index))) {
+                return escape(text);
+            }
+        }
+        return text;
+    }
+
+    /** {@code failure}, or one that prints like it if a message of it or of its causes would do harm. */
+    public static @Nullable Throwable sanitize(@Nullable Throwable failure) {
+        return failure == null || !needsEscaping(failure, newIdentitySet())
+                ? failure
+                : new SanitizedException(failure, newIdentitySet());
+    }
+
+    private static String escape(String text) {
+        StringBuilder line = new StringBuilder(text.length() + 8);
+        for (int index = 0; index < text.length(); index++) {
+            char character = text.charAt(index);
+            if (!needsEscaping(character)) {
+                line.append(character);
+            } else if (character == '\n') {
+                line.append("\\n");
+            } else if (character == '\r') {
+                line.append("\\r");
+            } else {
+                line.append(String.format("\\u%04x", (int) character));
+            }
+        }
+        return line.toString();
+    }
+
+    private static boolean needsEscaping(char character) {
+        if (character == '\t') {
+            return false;
+        }
+        return Character.isISOControl(character)
+                || character == '\u2028'
+                || character == '\u2029'
+                || BIDI_CONTROLS.indexOf(character) >= 0;
+    }
+
+    private static Set<Throwable> newIdentitySet() {
+        return Collections.newSetFromMap(new IdentityHashMap<>());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // whether the text came back as it was
+    private static boolean needsEscaping(Throwable failure, Set<Throwable> seen) {
+        if (!seen.add(failure)) {
+            return false;
+        }
+        String text = failure.toString();
+        if (text != null && sanitize(text) != text) {
+            return true;
+        }
+        Throwable cause = failure.getCause();
+        if (cause != null && needsEscaping(cause, seen)) {
+            return true;
+        }
+        for (Throwable suppressed : failure.getSuppressed()) {
+            if (needsEscaping(suppressed, seen)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Stands in a log for a failure whose message is not fit for it, with the same stack. */
+    private static final class SanitizedException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        SanitizedException(Throwable failure, Set<Throwable> seen) {
+            super(sanitize(String.valueOf(failure)));
+            seen.add(failure);
+            setStackTrace(failure.getStackTrace());
+            Throwable cause = failure.getCause();
+            if (cause != null && !seen.contains(cause)) {
+                initCause(new SanitizedException(cause, seen));
+            }
+            for (Throwable suppressed : failure.getSuppressed()) {
+                if (!seen.contains(suppressed)) {
+                    addSuppressed(new SanitizedException(suppressed, seen));
+                }
+            }
+        }
+
+        @Override
+        @SuppressWarnings("OverrideThrowableToString") // the message begins with the type of the failure
+        public String toString() {
+            return String.valueOf(getMessage());
+        }
+    }
+}

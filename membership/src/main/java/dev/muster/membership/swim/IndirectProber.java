@@ -1,0 +1,98 @@
+package dev.muster.membership.swim;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.LiveClock.Instants;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The probes that a node makes as a helper of others (SWIM section 3.1). Not thread safe. */
+final class IndirectProber {
+    /** The most that are under way. */
+    static final int MAX_IN_FLIGHT = 256;
+
+    private final SwimState state;
+    private final Map<Long, IndirectProbe> probes = new LinkedHashMap<>();
+
+    static final class IndirectProbe {
+        final NodeId requester;
+        final long requesterSequence;
+        final NodeId target;
+        final long sentNanos;
+        final long nackDueNanos;
+        final long expiryNanos;
+        boolean isNackSent;
+
+        IndirectProbe(
+                NodeId requester,
+                long requesterSequence,
+                NodeId target,
+                long sentNanos,
+                long nackDueNanos,
+                long expiryNanos) {
+            this.requester = requester;
+            this.requesterSequence = requesterSequence;
+            this.target = target;
+            this.sentNanos = sentNanos;
+            this.nackDueNanos = nackDueNanos;
+            this.expiryNanos = expiryNanos;
+        }
+    }
+
+    IndirectProber(SwimState state) {
+        this.state = state;
+    }
+
+    /** Probes {@code target} for {@code requester}. */
+    void start(long nowNanos, NodeId requester, SwimMessage.IndirectPing request) {
+        if (probes.size() >= MAX_IN_FLIGHT) {
+            state.increment(SwimCounter.RELAYS_REFUSED);
+            return;
+        }
+        long timeoutNanos = state.health.scale(state.probeTimeoutNanos(request.target()));
+        long sequence = state.random.nextLong();
+        probes.put(
+                sequence,
+                new IndirectProbe(
+                        requester,
+                        request.sequence(),
+                        request.target(),
+                        nowNanos,
+                        nowNanos + timeoutNanos * 4 / 5,
+                        nowNanos + timeoutNanos + state.health.scale(state.protocolPeriodNanos)));
+        state.send(request.target(), new SwimMessage.Ping(sequence, request.target()));
+    }
+
+    /** Ends the probe of {@code target} under {@code sequence}; null if there is none. */
+    @Nullable
+    IndirectProbe complete(long sequence, NodeId target) {
+        IndirectProbe probe = probes.get(sequence);
+        return probe != null && probe.target.equals(target) ? probes.remove(sequence) : null;
+    }
+
+    void tick(long nowNanos) {
+        if (!probes.isEmpty()) {
+            probes.values().forEach(probe -> sendNackIfDue(nowNanos, probe));
+            probes.values().removeIf(probe -> nowNanos - probe.expiryNanos >= 0);
+        }
+    }
+
+    /** When a tick is due, at {@code latestNanos} or before. */
+    long nextTickNanos(long latestNanos) {
+        long next = latestNanos;
+        for (IndirectProbe probe : probes.values()) {
+            next = Instants.earlier(next, probe.isNackSent ? probe.expiryNanos : probe.nackDueNanos);
+        }
+        return next;
+    }
+
+    /** The nack leaves at 80 % of the timeout; an ack that arrives later is still passed on (Lifeguard section IV.A). */
+    private void sendNackIfDue(long nowNanos, IndirectProbe probe) {
+        if (!probe.isNackSent && nowNanos - probe.nackDueNanos >= 0) {
+            probe.isNackSent = true;
+            if (state.isEnabled(SwimRule.NACKS)) {
+                state.send(probe.requester, new SwimMessage.Nack(probe.requesterSequence));
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package dev.muster.membership.swim;
+
+import dev.muster.membership.swim.MemberState.Metadata;
+import dev.muster.membership.swim.SwimMessage.RecipientStatus;
+import java.util.List;
+
+/** What this node says of itself: its metadata, that it leaves, and the refutation of what others say. Not thread safe. */
+final class LocalMember {
+    private static final int MIN_LEAVE_RECIPIENTS = 4;
+
+    private final SwimState state;
+    private boolean isExpelled;
+
+    LocalMember(SwimState state) {
+        this.state = state;
+    }
+
+    void setMetadata(long nowNanos, byte[] metadata) {
+        state.self = state.self.withMetadata(new Metadata(state.self.metadata().version() + 1, metadata));
+        gossipOwnState(nowNanos);
+    }
+
+    void announceLeaving(long nowNanos) {
+        if (!state.self.isLeaving()) {
+            state.self = state.self.asLeaving();
+            gossipOwnState(nowNanos);
+            sendToRandomMembers(state.self);
+        }
+    }
+
+    void announceLeft() {
+        sendToRandomMembers(state.self.withFinalStatus(Status.LEFT));
+    }
+
+    private void sendToRandomMembers(MemberState update) {
+        int recipientCount =
+                MIN_LEAVE_RECIPIENTS + (int) Math.ceil(StrictMath.log(state.clusterSize() + 1.0) / StrictMath.log(2));
+        for (MemberState recipient : state.pickRandomMembers(recipientCount, SwimState::isAlive)) {
+            state.sendWithoutQueuedGossip(recipient.node(), new SwimMessage.Gossip(), List.of(update));
+        }
+    }
+
+    /** Spreads what this node says of itself. */
+    private void gossipOwnState(long nowNanos) {
+        state.lastChangeNanos = nowNanos;
+        state.queueForGossip(state.self);
+    }
+
+    /** What others say of this node. */
+    void onUpdateAboutSelf(long nowNanos, MemberState update) {
+        if (update.status().isFinal()) {
+            expel(update);
+            return;
+        }
+        if (update.metadata().compareTo(state.self.metadata()) > 0) {
+            state.self = state.self.withMetadata(state.self.metadata().withVersionAfter(update.metadata()));
+            gossipOwnState(nowNanos);
+        }
+        boolean isFalselyLeaving =
+                update.isLeaving() && !state.self.isLeaving() && update.incarnation() == state.self.incarnation();
+        if (update.isSuspectOrUnreachable()) {
+            refute(nowNanos, update);
+        } else if (update.incarnation() > state.self.incarnation() || isFalselyLeaving) {
+            tryRaiseIncarnation(nowNanos, update);
+        }
+    }
+
+    /** What an answering node believes of this one. */
+    void onRecipientStatus(long nowNanos, RecipientStatus recipientStatus) {
+        boolean isSuspected =
+                recipientStatus.status() == Status.SUSPECT || recipientStatus.status() == Status.UNREACHABLE;
+        boolean isPlausible = recipientStatus.incarnation() - state.self.incarnation() <= Swim.MAX_INCARNATION_JUMP;
+        if (isSuspected && isPlausible) {
+            refute(nowNanos, state.self.aliveAt(recipientStatus.incarnation()));
+        }
+    }
+
+    /** Others hold this run for gone: said once. A node that leaves has said so itself. */
+    private void expel(MemberState update) {
+        if (!isExpelled && !(update.status() == Status.LEFT && state.self.isLeaving())) {
+            isExpelled = true;
+            state.emit(new SwimOutput.Expelled(update));
+        }
+    }
+
+    /** Raises this node's incarnation above the accusation, and counts that against its health, once for each (SWIM 4.2). */
+    private void refute(long nowNanos, MemberState suspicion) {
+        if (suspicion.incarnation() < state.self.incarnation() || !state.isEnabled(SwimRule.REFUTATION)) {
+            return;
+        }
+        if (tryRaiseIncarnation(nowNanos, suspicion)) {
+            state.increment(SwimCounter.REFUTATIONS);
+            state.worsenHealth(1);
+        }
+    }
+
+    /** Outbids what was said of this node. One that has come to the last incarnation must start anew, as another run. */
+    private boolean tryRaiseIncarnation(long nowNanos, MemberState update) {
+        if (update.incarnation() >= Swim.MAX_INCARNATION) {
+            expel(update);
+            return false;
+        }
+        state.self = state.self.aliveAt(Math.max(state.self.incarnation(), update.incarnation()) + 1);
+        gossipOwnState(nowNanos);
+        return true;
+    }
+}

@@ -1,0 +1,172 @@
+package dev.muster.membership.swim;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import java.util.List;
+import java.util.Optional;
+
+/** What a node does with each kind of message, and whom it believes how far. Not thread safe. */
+final class PacketHandler {
+    private final SwimState state;
+    private final MemberStateUpdater updater;
+    private final Prober prober;
+    private final AntiEntropyExchanger antiEntropy;
+    private final PeerLocator locator;
+
+    PacketHandler(
+            SwimState state,
+            MemberStateUpdater updater,
+            Prober prober,
+            AntiEntropyExchanger antiEntropy,
+            PeerLocator locator) {
+        this.state = state;
+        this.updater = updater;
+        this.prober = prober;
+        this.antiEntropy = antiEntropy;
+        this.locator = locator;
+    }
+
+    void receive(long nowNanos, Packet packet) {
+        NodeId from = packet.from();
+        MemberState tombstone = state.table.findTombstone(from);
+        if (tombstone != null) {
+            state.increment(SwimCounter.STALE_FACTS);
+            updater.echoState(nowNanos, from, tombstone);
+        } else if (!from.equals(state.self.node())) {
+            handlePacket(nowNanos, packet);
+        }
+    }
+
+    private void handlePacket(long nowNanos, Packet packet) {
+        state.clock.recordPacket(nowNanos);
+        NodeId from = packet.from();
+        applyGossip(nowNanos, packet);
+        updater.recordSenderAlive(nowNanos, packet);
+        SwimMessage message = packet.message();
+        if (message instanceof SwimMessage.Ping ping) {
+            onPing(from, ping);
+        } else if (message instanceof SwimMessage.Ack ack) {
+            onAck(nowNanos, packet, ack);
+        } else if (message instanceof SwimMessage.IndirectPing ping) {
+            ifSenderIsMember(from, () -> prober.indirectProber.start(nowNanos, from, ping));
+        } else if (message instanceof SwimMessage.Nack nack) {
+            prober.onNack(from, nack.sequence());
+        } else if (message instanceof SwimMessage.NodeReplaced replaced) {
+            onNodeReplaced(nowNanos, packet, replaced);
+        } else if (message instanceof SwimMessage.WitnessRequest request) {
+            ifSenderIsMember(from, () -> onWitnessRequest(nowNanos, request));
+        } else if (message instanceof SwimMessage.BucketChecksums checksums) {
+            ifSenderIsMember(from, () -> antiEntropy.onBucketChecksums(nowNanos, from, checksums.checksums()));
+        } else if (message instanceof SwimMessage.BucketStates bucketStates) {
+            ifSenderIsMember(from, () -> onBucketStates(nowNanos, from, bucketStates));
+        } else if (!(message instanceof SwimMessage.Gossip)) {
+            throw new AssertionError("unhandled " + message);
+        }
+    }
+
+    /** Of others a sender that is not known, perhaps as it has just joined, may say that they live, and no more. */
+    private void applyGossip(long nowNanos, Packet packet) {
+        NodeId from = packet.from();
+        for (MemberState update : packet.gossip()) {
+            boolean isAllowedFromUnknownSender =
+                    update.status() == Status.ALIVE || update.node().equals(from);
+            if (isAllowedFromUnknownSender || state.table.find(from) != null) {
+                updater.applyUpdate(nowNanos, update, MemberStateUpdater.Origin.GOSSIP);
+            }
+        }
+    }
+
+    private void onPing(NodeId from, SwimMessage.Ping ping) {
+        NodeId target = ping.target();
+        boolean isForThisNode = target.uid() == NodeId.ANY_RUN
+                || target.equals(state.self.node())
+                || (!state.isEnabled(SwimRule.DISTINGUISH_UIDS)
+                        && MemberTable.isSameAddress(target, state.self.node()));
+        if (isForThisNode) {
+            boolean includesOwnState = target.uid() == NodeId.ANY_RUN || state.table.find(from) == null;
+            List<MemberState> priorityGossip = includesOwnState ? List.of(state.self) : List.of();
+            state.send(from, state.createAck(ping.sequence(), state.self.node(), from), priorityGossip);
+        } else {
+            state.sendWithoutQueuedGossip(
+                    from, new SwimMessage.NodeReplaced(ping.sequence(), target), List.of(state.self));
+        }
+    }
+
+    private void onAck(long nowNanos, Packet packet, SwimMessage.Ack ack) {
+        NodeId from = packet.from();
+        prober.onAck(nowNanos, from, ack);
+        Optional<PeerLocator.PendingPing> pendingPing = locator.completePing(from, ack.sequence());
+        if (ack.recipientStatus().isPresent()) {
+            updater.localMember.onRecipientStatus(
+                    nowNanos, ack.recipientStatus().get());
+        } else {
+            state.sendWithoutQueuedGossip(from, new SwimMessage.Gossip(), List.of(state.self));
+        }
+        if (pendingPing.isPresent()) {
+            onNodeLocated(nowNanos, packet, pendingPing.get());
+        } else {
+            antiEntropy.onDigestReceived(nowNanos, from, ack.digest());
+        }
+    }
+
+    /**
+     * A node was found where one was looked for. Only one run at a time listens at an address, and this one did so after the
+     * question was asked: any other that was known or heard of there before the question has ended. One that became known only
+     * since then may be the newer: the address is asked again.
+     */
+    private void onNodeLocated(long nowNanos, Packet packet, PeerLocator.PendingPing pendingPing) {
+        NodeId from = packet.from();
+        NodeId expected = pendingPing.expected();
+        Optional<NodeId> current = state.findNodeAt(from.contactPoint()).filter(node -> !node.equals(from));
+        if (current.isPresent() && !current.get().equals(pendingPing.knownAtSendTime())) {
+            locator.verifyAddress(nowNanos, from);
+            return;
+        }
+        current.ifPresent(node -> updater.removeReplacedNode(nowNanos, node));
+        if (expected.uid() != NodeId.ANY_RUN && !expected.equals(from)) {
+            updater.removeReplacedNode(nowNanos, expected);
+        }
+        packet.gossip().forEach(update -> updater.applyUpdate(nowNanos, update, MemberStateUpdater.Origin.GOSSIP));
+        if (expected.uid() == NodeId.ANY_RUN || expected.equals(from)) {
+            antiEntropy.startExchange(from);
+        }
+    }
+
+    /** Another run listens where {@code replaced} was: it is gone for certain, and the sender is alive. */
+    private void onNodeReplaced(long nowNanos, Packet packet, SwimMessage.NodeReplaced replaced) {
+        boolean matchesPendingPing = prober.cancelProbe(replaced.sequence(), replaced.replacedNode())
+                || locator.completePing(packet.from(), replaced.sequence()).isPresent();
+        if (matchesPendingPing && MemberTable.isSameAddress(packet.from(), replaced.replacedNode())) {
+            locator.remove(replaced.replacedNode());
+            updater.removeReplacedNode(nowNanos, replaced.replacedNode());
+            packet.gossip().forEach(update -> updater.applyUpdate(nowNanos, update, MemberStateUpdater.Origin.GOSSIP));
+        }
+    }
+
+    private void onWitnessRequest(long nowNanos, SwimMessage.WitnessRequest request) {
+        MemberState suspect = state.table.find(request.target());
+        if (suspect != null
+                && suspect.incarnation() == request.incarnation()
+                && suspect.status() == Status.SUSPECT
+                && !suspect.suspectingNodes().contains(state.self.node().uid())) {
+            prober.startWitnessProbe(nowNanos, suspect);
+        }
+    }
+
+    private void onBucketStates(long nowNanos, NodeId from, SwimMessage.BucketStates bucketStates) {
+        bucketStates.states().forEach(update -> updater.applyUpdate(nowNanos, update, exchangeOrigin(nowNanos)));
+        antiEntropy.sendRequestedBuckets(nowNanos, from, bucketStates.requestedBuckets());
+    }
+
+    /** What its contacts tell a newcomer is known to all others already. */
+    private MemberStateUpdater.Origin exchangeOrigin(long nowNanos) {
+        boolean hasJustStarted = nowNanos - state.startedNanos < 5 * state.protocolPeriodNanos;
+        return hasJustStarted ? MemberStateUpdater.Origin.INITIAL_EXCHANGE : MemberStateUpdater.Origin.EXCHANGE;
+    }
+
+    private void ifSenderIsMember(NodeId from, Runnable action) {
+        if (state.table.find(from) != null) {
+            action.run();
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.muster.membership.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.DirectConnections;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PortProberTest {
+    private static final int LIMIT_MILLIS = 2_000;
+
+    @Test
+    void a_port_is_open_while_a_socket_listens_and_refused_after_it_closes() throws IOException {
+        NodeId node;
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            node = new NodeId("127.0.0.1", listener.getLocalPort(), 1);
+
+            assertThat(PortProber.probe(node, LIMIT_MILLIS)).isEqualTo(PortStatus.OPEN);
+        }
+
+        assertThat(PortProber.probe(node, LIMIT_MILLIS)).isEqualTo(PortStatus.REFUSED);
+    }
+
+    @Test
+    void an_unknown_host_is_inconclusive() {
+        assertThat(PortProber.probe(new NodeId("no-such-host.invalid", 1, 1), LIMIT_MILLIS))
+                .isEqualTo(PortStatus.INCONCLUSIVE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "auto, 127.0.0.1, 7000, '', '', true",
+        "auto, 127.0.0.1, 7000, 0.0.0.0, 7000, true",
+        "auto, localhost, 7000, 127.0.0.1, 7000, true",
+        "auto, 127.0.0.1, 7000, 127.0.0.1, 7001, false",
+        "auto, 192.0.2.1, 7000, 0.0.0.0, 7000, false",
+        "auto, 127.0.0.2, 7000, 127.0.0.1, 7000, false",
+        "on, 192.0.2.1, 7000, 0.0.0.0, 7000, true",
+        "off, 127.0.0.1, 7000, '', '', false",
+    })
+    void a_refusal_is_proof_only_over_a_direct_connection(
+            String said, String host, String port, String boundHost, String boundPort, boolean isDirect) {
+        assertThat(DirectConnections.areDirect(ConfigFactory.parseMap(Map.of(
+                        "muster.downing.direct-connections", said,
+                        "pekko.remote.artery.canonical.hostname", host,
+                        "pekko.remote.artery.canonical.port", port,
+                        "pekko.remote.artery.bind.hostname", boundHost,
+                        "pekko.remote.artery.bind.port", boundPort))))
+                .isEqualTo(isDirect);
+    }
+}

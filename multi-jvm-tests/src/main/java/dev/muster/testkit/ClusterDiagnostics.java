@@ -1,0 +1,58 @@
+package dev.muster.testkit;
+
+import dev.muster.testkit.process.Debugging;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** How a cluster stands, as its waits and messages need to know: what the nodes believe, what is broken, how the machine does. */
+record ClusterDiagnostics(List<ClusterNode> nodes, ClusterResources resources, ClusterFaults faults)
+        implements ConditionWaiter.WaitContext {
+    /** How long a node may take to say what it believes. */
+    static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+
+    @Override
+    public Duration stallTimeSince(long nanos) {
+        return resources.conductor().stallMonitor().totalStallTimeSince(nanos);
+    }
+
+    @Override
+    public boolean isDebugged() {
+        return Debugging.isActive();
+    }
+
+    @Override
+    public void requireNoUnexpectedExit() {
+        nodes.stream()
+                .flatMap(node -> node.describeUnexpectedExit().stream())
+                .findFirst()
+                .ifPresent(exitDescription -> {
+                    throw new AssertionError(exitDescription);
+                });
+    }
+
+    @Override
+    public String describeState() {
+        String stalls = resources
+                .longestStall()
+                .map(stall -> "\nthe longest stall of this machine: " + stall)
+                .orElse("");
+        return describeViews() + "\n" + faults.describe() + stalls;
+    }
+
+    /** What nodes say the members are, one line per node. */
+    String describeViews() {
+        return nodes.stream().map(ClusterDiagnostics::describeView).collect(Collectors.joining("\n"));
+    }
+
+    private static String describeView(ClusterNode node) {
+        if (!node.isAlive() || node.isPaused()) {
+            return node.toString();
+        }
+        try {
+            return node + " sees " + node.members(QUERY_TIMEOUT);
+        } catch (RuntimeException failure) {
+            return node + " does not respond: " + failure.getMessage();
+        }
+    }
+}

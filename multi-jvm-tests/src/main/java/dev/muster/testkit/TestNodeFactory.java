@@ -1,0 +1,111 @@
+package dev.muster.testkit;
+
+import dev.muster.membership.MembershipEvent;
+import dev.muster.membership.NodeId;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.Profile;
+import dev.muster.sharding.Entity;
+import dev.muster.testkit.control.EventPusher;
+import dev.muster.testkit.process.TargetFactory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** How a node is started in its JVM; sent to it, so it holds only what is serializable. */
+record TestNodeFactory(
+        String name,
+        String host,
+        int port,
+        List<String> seeds,
+        Duration joinTimeout,
+        String dataDirectory,
+        List<Class<? extends Entity<?>>> entities,
+        Class<? extends NodeSetup> setup)
+        implements TargetFactory<Node> {
+    private static final String LOOPBACK_PREFIX = "127.";
+
+    TestNodeFactory {
+        seeds = List.copyOf(seeds);
+        entities = List.copyOf(entities);
+    }
+
+    @Override
+    public Node start() {
+        Node.Builder node = Node.named("test")
+                .host(host)
+                .port(port)
+                .joinTimeout(joinTimeout)
+                .profile(Profile.LOCAL)
+                .data(Path.of(dataDirectory));
+        configureDiscovery(node);
+        entities.forEach(type -> registerEntity(node, type));
+        instantiate(setup).prepare(name, node);
+        return pushMembershipEvents(node.start());
+    }
+
+    /**
+     * By seeds on loopback. Seeds elsewhere, in namespaces of this machine, come from a file: a node refuses them beside a
+     * journal that lies on one machine, since it cannot know that they are here.
+     */
+    private void configureDiscovery(Node.Builder node) {
+        if (host.startsWith(LOOPBACK_PREFIX)) {
+            node.seeds(seeds.toArray(String[]::new));
+            return;
+        }
+        Path file = Path.of(dataDirectory).resolveSibling(name + ".seeds");
+        try {
+            Files.write(file, seeds);
+        } catch (IOException failure) {
+            throw new UncheckedIOException("Failed to write the seeds file of " + name, failure);
+        }
+        node.discoverByFile(file).initialNodes(seeds.size());
+    }
+
+    /** Lets the node push what it sees from now on, after what there is. */
+    private static Node pushMembershipEvents(Node node) {
+        NodeId self = node.self().node();
+        node.membership().subscribe(event -> pushEvent(event, self, node));
+        return node;
+    }
+
+    private static void pushEvent(MembershipEvent event, NodeId self, Node node) {
+        EventPusher.push(MemberChanged.of(event, node.membership()));
+        if (event instanceof MembershipEvent.Removed && event.node().equals(self)) {
+            EventPusher.push(new NodeTerminated());
+        }
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"}) // an entity class is an Entity of itself, which wildcards cannot say
+    private static void registerEntity(Node.Builder node, Class<? extends Entity<?>> type) {
+        node.entity((Class) type, (Supplier) () -> instantiate(type));
+    }
+
+    /** Fails in the test, with a sentence, rather than in a node. */
+    static void requireNoArgConstructor(Class<?> type) {
+        if (Arrays.stream(type.getDeclaredConstructors())
+                .noneMatch(constructor -> constructor.getParameterCount() == 0)) {
+            throw new IllegalArgumentException(type.getName()
+                    + " must have a constructor without arguments to be named in @ClusterTest; "
+                    + "an entity with arguments is added in a NodeSetup");
+        }
+    }
+
+    private static <T> T instantiate(Class<T> type) {
+        try {
+            Constructor<T> constructor = type.getDeclaredConstructor();
+            constructor.setAccessible(true);
+            return constructor.newInstance();
+        } catch (InvocationTargetException thrown) {
+            throw new IllegalStateException("the constructor of " + type.getName() + " failed", thrown.getCause());
+        } catch (ReflectiveOperationException failure) {
+            throw new IllegalStateException("Failed to instantiate " + type.getName() + ": " + failure, failure);
+        }
+    }
+}

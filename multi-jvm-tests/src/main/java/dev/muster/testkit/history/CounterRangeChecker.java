@@ -1,0 +1,119 @@
+package dev.muster.testkit.history;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Each read of a counter is the sum of the adds that it has to see and of some of those that it may see.
+ *
+ * <p>This is Jepsen's {@code counter}, which bounds a read by the adds that were acknowledged before it started and
+ * those that were tried before it ended, joined with Maelstrom's {@code pn-counter}, which holds the final reads of an
+ * eventually consistent counter against all acknowledged adds and any subset of those of unknown outcome. What a read
+ * has to see is {@link Consistency}'s to say. We depart in two points: deltas may be negative for either kind, and not
+ * only the range but the set of possible sums is checked, as far as {@link SubsetSums} can.
+ */
+final class CounterRangeChecker {
+    private static final String CHECK_NAME = "counter range";
+
+    private final Consistency consistency;
+    private final List<Long> settledNanos;
+    private final Findings findings = new Findings(CHECK_NAME);
+    private int readCount;
+    private int rangeOnlyReads;
+    private int unsettledReads;
+
+    private CounterRangeChecker(Consistency consistency, List<Long> settledNanos) {
+        this.consistency = consistency;
+        this.settledNanos = settledNanos;
+    }
+
+    static Verdict check(Transcript transcript, Consistency consistency) {
+        CounterRangeChecker checker = new CounterRangeChecker(consistency, transcript.settledNanos());
+        transcript.callsByCounter().forEach(checker::checkCounter);
+        checker.findings.addRemark(checker.readCount + " reads");
+        checker.findings.addRemarkIfPositive(
+                checker.rangeOnlyReads, "of them checked against the range only: too many possible sums");
+        checker.findings.addRemarkIfPositive(checker.unsettledReads, "of them before the replicas had settled");
+        return checker.findings.toVerdict();
+    }
+
+    private void checkCounter(String key, List<RecordedCall> calls) {
+        findings.markInconclusiveIfNeverRead("counter " + key, calls);
+        List<RecordedCall> adds = calls.stream()
+                .filter(call -> call.operation() instanceof Operation.CounterAdd && call.mayHaveHappened())
+                .toList();
+        List<RecordedCall> successfulReads = calls.stream()
+                .filter(call -> call.operation() instanceof Operation.CounterRead && call.isOk())
+                .toList();
+        successfulReads.forEach(read -> checkRead(read, adds));
+        requireSettledRead(adds, successfulReads);
+    }
+
+    private void checkRead(RecordedCall read, List<RecordedCall> adds) {
+        readCount++;
+        long certain = 0;
+        List<Long> possible = new ArrayList<>();
+        for (RecordedCall add : adds) {
+            if (consistency.mustSee(add, read, settledNanos)) {
+                certain += deltaOf(add);
+            } else if (add.invokedNanos() <= read.endedNanos()) {
+                possible.add(deltaOf(add));
+            }
+        }
+        long min = certain
+                + possible.stream().mapToLong(delta -> Math.min(delta, 0)).sum();
+        long max = certain
+                + possible.stream().mapToLong(delta -> Math.max(delta, 0)).sum();
+        long value = valueOf(read);
+        if (value < min || value > max) {
+            findings.addViolation("out of range: " + read + ", but " + certain + " is certain, and with the "
+                    + possible.size() + " adds that it may have seen, " + min + " to " + max + " are possible");
+        } else {
+            checkSubsetSum(read, certain, possible);
+        }
+    }
+
+    private void checkSubsetSum(RecordedCall read, long certain, List<Long> possible) {
+        switch (SubsetSums.reachability(possible, valueOf(read) - certain)) {
+            case REACHABLE -> {}
+            case IN_RANGE -> rangeOnlyReads++;
+            case UNREACHABLE ->
+                findings.addViolation("no possible sum: " + read + ", but " + certain
+                        + " is certain, and no subset of the " + possible.size() + " adds "
+                        + HistoryLimits.truncateReason(possible.toString())
+                        + " gives the difference");
+        }
+    }
+
+    /** If no read has to see any add that was acknowledged, nothing was proven about this counter. */
+    private void requireSettledRead(List<RecordedCall> adds, List<RecordedCall> successfulReads) {
+        if (consistency == Consistency.LINEARIZABLE) {
+            return;
+        }
+        List<RecordedCall> acknowledged =
+                adds.stream().filter(RecordedCall::isOk).toList();
+        long early = successfulReads.stream()
+                .filter(read -> acknowledged.stream().anyMatch(add -> !consistency.mustSee(add, read, settledNanos)))
+                .count();
+        unsettledReads += (int) early;
+        if (!acknowledged.isEmpty() && early == successfulReads.size()) {
+            findings.markInconclusive(
+                    "no read of counter " + acknowledged.get(0).operation().key()
+                            + " has to see all acknowledged adds: call settled() when the replicas have converged, and read then");
+        }
+    }
+
+    private static long deltaOf(RecordedCall add) {
+        if (add.operation() instanceof Operation.CounterAdd operation) {
+            return operation.delta();
+        }
+        throw new AssertionError("Not a counter addition: " + add);
+    }
+
+    private static long valueOf(RecordedCall read) {
+        if (read.result() instanceof Result.Count count) {
+            return count.value();
+        }
+        throw new AssertionError("Not a counter read: " + read);
+    }
+}

@@ -1,0 +1,63 @@
+package dev.muster.persistence.cassandra;
+
+import com.datastax.oss.driver.api.core.AllNodesFailedException;
+import com.datastax.oss.driver.api.core.DriverException;
+import com.datastax.oss.driver.api.core.NodeUnavailableException;
+import com.datastax.oss.driver.api.core.RequestThrottlingException;
+import com.datastax.oss.driver.api.core.connection.BusyConnectionException;
+import com.datastax.oss.driver.api.core.cql.ExecutionInfo;
+import com.datastax.oss.driver.api.core.servererrors.BootstrappingException;
+import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
+import dev.muster.persistence.FencedException;
+import dev.muster.persistence.RevisionConflictException;
+import dev.muster.persistence.plugin.PluginFutures;
+
+/** What a failure says about the write that failed. */
+final class CassandraFailures {
+    private CassandraFailures() {}
+
+    /** Returns whether nothing was or will be written: every attempt either was never sent or was rejected up front. */
+    static boolean isDefinitelyNotWritten(Throwable failure) {
+        if (failure instanceof AllNodesFailedException all) {
+            return all.getAllErrors().values().stream()
+                    .flatMap(errors -> errors.stream())
+                    .noneMatch(CassandraFailures::mayHaveBeenWritten);
+        }
+        ExecutionInfo attempts = failure instanceof DriverException driver ? driver.getExecutionInfo() : null;
+        return !mayHaveBeenWritten(failure)
+                && (attempts == null
+                        || attempts.getErrors().stream().noneMatch(error -> mayHaveBeenWritten(error.getValue())));
+    }
+
+    /**
+     * Returns whether an attempt that ended with this error may have been applied. That includes an
+     * {@code UnavailableException}, because replicas can also go missing after a conditional write was agreed on.
+     */
+    static boolean mayHaveBeenWritten(Throwable error) {
+        return !(error instanceof NodeUnavailableException
+                || error instanceof BusyConnectionException
+                || error instanceof BootstrappingException
+                || error instanceof QueryValidationException
+                || error instanceof RequestThrottlingException
+                || error instanceof IllegalStateException);
+    }
+
+    /** Describes a failed quorum read for an operator. */
+    static String noQuorumMessage(String keyspace, Throwable failure) {
+        Throwable cause = failure instanceof AllNodesFailedException all
+                ? all.getAllErrors().values().stream()
+                        .flatMap(errors -> errors.stream())
+                        .findFirst()
+                        .orElse(failure)
+                : failure;
+        return "No quorum of the Cassandra keyspace [" + keyspace + "] responds (" + cause.getMessage()
+                + "). Check the servers and the replication factor with: nodetool status " + keyspace;
+    }
+
+    /** What to report when a write was unclear and the question what became of it failed: a refusal is an answer, all else is none. */
+    static Throwable chooseFailureAfterRetry(Throwable unknownOutcome, Throwable retryFailure) {
+        Throwable retryCause = PluginFutures.unwrap(retryFailure);
+        boolean isRejection = retryCause instanceof FencedException || retryCause instanceof RevisionConflictException;
+        return isRejection ? retryCause : PluginFutures.unwrap(unknownOutcome);
+    }
+}

@@ -1,0 +1,159 @@
+package dev.muster.persistence.cassandra;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.DriverException;
+import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
+import com.datastax.oss.driver.api.core.cql.Row;
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
+import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
+import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
+import dev.muster.persistence.plugin.PluginFutures;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The tables: their statements, whether they are there, and making them. */
+public final class CassandraSchema {
+    /** The version this code reads and writes. */
+    static final int VERSION = 2;
+
+    /** How the keyspaces of development keep things: once. */
+    private static final String SINGLE_REPLICA = "{'class': 'SimpleStrategy', 'replication_factor': 1}";
+
+    /** How far the clocks of nodes may be behind that of who makes the tables. */
+    private static final Duration MAX_CLOCK_LAG = Duration.ofMinutes(5);
+
+    private static final Duration SCHEMA_TIMEOUT = Duration.ofSeconds(30);
+
+    private CassandraSchema() {}
+
+    /** The statements that make the tables, with comments, as a file for {@code cqlsh}. */
+    public static String renderScript(String keyspace, String replication) {
+        try (InputStream resource =
+                CassandraSchema.class.getResourceAsStream("/dev/muster/persistence/cassandra/schema.cql")) {
+            if (resource == null) {
+                throw new AssertionError("schema.cql is missing from the jar");
+            }
+            return new String(resource.readAllBytes(), UTF_8)
+                    .replace(" ${keyspace} and ${replication} stand for what you choose.", "")
+                    .replace("${keyspace}", keyspace)
+                    .replace("${replication}", replication)
+                    .replace("${second}", Long.toString(System.currentTimeMillis() / 1000 - MAX_CLOCK_LAG.toSeconds()));
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+    }
+
+    /**
+     * Runs the script, which leaves existing tables as they are. One server coordinates all schema changes, so that each
+     * sees the previous ones. Rows are written only after the other servers have had time to receive the tables.
+     *
+     * @return whether all running servers agreed on the schema within the driver's time limit
+     */
+    static CompletableFuture<Boolean> create(CqlSession session, String keyspace, String replication) {
+        Map<Boolean, List<String>> byIsSchemaChange = splitStatements(renderScript(keyspace, replication)).stream()
+                .collect(Collectors.partitioningBy(cql -> cql.matches("(?s)(CREATE|ALTER) .*")));
+        List<String> changes = byIsSchemaChange.getOrDefault(true, List.of());
+        List<String> writes = byIsSchemaChange.getOrDefault(false, List.of());
+        // With schema metadata on, the driver would read the whole schema again after each statement. With it off, the
+        // driver also skips its own wait for agreement.
+        return session.setSchemaMetadataEnabled(false)
+                .thenCompose(off -> runOnOneServer(session, changes))
+                .thenCompose(changed -> session.checkSchemaAgreementAsync())
+                .thenCompose(isAgreed -> runOnOneServer(session, writes)
+                        .thenCompose(written -> session.setSchemaMetadataEnabled(null))
+                        .thenApply(schema -> isAgreed))
+                .toCompletableFuture();
+    }
+
+    /** Runs the statements in order, on a server that has just answered a query. */
+    private static CompletionStage<AsyncResultSet> runOnOneServer(CqlSession session, List<String> statements) {
+        CompletionStage<AsyncResultSet> last = session.executeAsync(
+                withSchemaTimeout("SELECT key FROM system.local").setIdempotent(true));
+        for (String cql : statements) {
+            last = last.thenCompose(previous -> session.executeAsync(withSchemaTimeout(cql)
+                    .setIdempotent(false)
+                    .setNode(previous.getExecutionInfo().getCoordinator())));
+        }
+        return last;
+    }
+
+    private static SimpleStatement withSchemaTimeout(String cql) {
+        return SimpleStatement.newInstance(cql)
+                .setExecutionProfileName(DriverSettings.PROFILE)
+                .setTimeout(SCHEMA_TIMEOUT);
+    }
+
+    /** Finds the tables, or makes them if the settings say so; fails with a sentence that says what to do. */
+    static CompletableFuture<StoreIdentity> verifyOrCreate(CqlSession session, CassandraSettings settings) {
+        return readIdentity(session, settings).exceptionallyCompose(failure -> {
+            if (!indicatesMissingTables(failure)) {
+                Throwable cause = PluginFutures.unwrap(failure);
+                return CompletableFuture.failedFuture(
+                        cause instanceof DriverException && !(cause instanceof QueryValidationException)
+                                ? new IllegalStateException(
+                                        CassandraFailures.noQuorumMessage(settings.keyspace(), cause), cause)
+                                : cause);
+            }
+            if (settings.schema() == CassandraSettings.Schema.REQUIRED) {
+                return CompletableFuture.failedFuture(
+                        new IllegalStateException(
+                                "Cassandra has no keyspace [" + settings.keyspace()
+                                        + "] with Muster's tables; create them with: ./muster ctl schema --apply (--print shows them)"));
+            }
+            return create(session, settings.keyspace(), SINGLE_REPLICA)
+                    .thenCompose(created -> readIdentity(session, settings));
+        });
+    }
+
+    private static CompletableFuture<StoreIdentity> readIdentity(CqlSession session, CassandraSettings settings) {
+        SimpleStatement query = SimpleStatement.newInstance(
+                        "SELECT version, identity, partition_events, made_second FROM " + settings.keyspace()
+                                + ".store WHERE name = 'muster'")
+                .setExecutionProfileName(DriverSettings.PROFILE)
+                .setIdempotent(true);
+        CompletionStage<AsyncResultSet> rows = session.executeAsync(query);
+        return rows.toCompletableFuture().thenApply(found -> parseIdentity(found.one(), settings.keyspace()));
+    }
+
+    private static StoreIdentity parseIdentity(@Nullable Row row, String keyspace) {
+        if (row == null) {
+            throw new MissingTablesException();
+        }
+        if (row.getInt("version") != VERSION) {
+            throw new IllegalStateException("The tables in the keyspace [" + keyspace + "] have version "
+                    + row.getInt("version") + ", but this release of Muster reads and writes version " + VERSION
+                    + (row.getInt("version") < VERSION
+                            ? "; upgrade them with: ./muster ctl schema --apply"
+                            : "; run the release that created them or a later one."));
+        }
+        return new StoreIdentity(row.getUuid("identity"), row.getLong("partition_events"), row.getLong("made_second"));
+    }
+
+    private static List<String> splitStatements(String script) {
+        String withoutComments =
+                script.lines().filter(line -> !line.startsWith("--")).reduce("", (all, line) -> all + "\n" + line);
+        return Arrays.stream(withoutComments.split(";", -1))
+                .map(String::strip)
+                .filter(text -> !text.isEmpty())
+                .toList();
+    }
+
+    private static boolean indicatesMissingTables(Throwable error) {
+        Throwable cause = PluginFutures.unwrap(error);
+        return cause instanceof InvalidQueryException || cause instanceof MissingTablesException;
+    }
+
+    /** The table is there, but what it should say is not: somebody is just making it. */
+    private static final class MissingTablesException extends IllegalStateException {}
+}

@@ -1,0 +1,187 @@
+package dev.muster.persistence.cassandra;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.plugin.PluginFutures;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Keeps a working driver session open, from its first use until {@link #close}. Thread safe; nothing blocks.
+ *
+ * <p>A node that is not ready gets no requests, so recovery cannot rely on traffic. A background loop opens the session
+ * if that failed, checks the quorum, and tries a new session during a long outage. The driver uses its contact points
+ * only once, so an old session never finds servers that have all moved to new addresses. The old session stays in use
+ * until a new one has read the same store's identity at quorum.
+ */
+final class CassandraSessionManager {
+    private static final Logger LOG = OneLineLogger.of(CassandraSessionManager.class);
+
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
+
+    /** How long an outage lasts before a new session is tried, and the pause between such attempts. */
+    private static final Duration RECONNECT_BACKOFF = Duration.ofSeconds(10);
+
+    private final CassandraSettings settings;
+    private final Executor executor;
+    private final QuorumMonitor quorum;
+
+    /** Guarded by this, as is {@link #isClosed}. */
+    private @Nullable CompletableFuture<OpenSession> current;
+
+    private boolean isClosed;
+
+    /** Why the last attempt to open a session failed, until one succeeds or the old session works again. */
+    private volatile @Nullable String openingFault;
+
+    private volatile long lastReconnectNanos = System.nanoTime();
+
+    CassandraSessionManager(CassandraSettings settings, Executor executor, QuorumMonitor quorum) {
+        this.settings = settings;
+        this.executor = executor;
+        this.quorum = quorum;
+    }
+
+    /** Returns the current session, and opens one if there is none. */
+    synchronized CompletableFuture<OpenSession> getOrOpen() {
+        if (isClosed) {
+            return failedFuture(new IllegalStateException(
+                    "The Cassandra session is closed, because its actor system has terminated."));
+        }
+        CompletableFuture<OpenSession> session = current;
+        if (session == null) {
+            scheduleCheck();
+        }
+        if (session == null || session.isCompletedExceptionally()) {
+            session = DriverSessions.open(settings)
+                    .whenComplete((open, failure) -> recordOpenResult(failure))
+                    .thenApply(this::warnAboutReplication);
+            current = session;
+        }
+        return session;
+    }
+
+    /** Returns why the store cannot be used now, if it cannot. */
+    Optional<String> fault() {
+        CompletableFuture<OpenSession> session;
+        synchronized (this) {
+            session = current;
+        }
+        String opening = openingFault;
+        if (opening != null || session == null || !session.isDone() || session.isCompletedExceptionally()) {
+            return Optional.ofNullable(opening);
+        }
+        return session.join().isAnyServerUp()
+                ? quorum.fault()
+                : Optional.of(
+                        "No Cassandra server responds at " + DriverSettings.contactPoints(settings.driver()) + ".");
+    }
+
+    void close() {
+        CompletableFuture<OpenSession> last;
+        synchronized (this) {
+            isClosed = true;
+            last = current;
+        }
+        if (last != null) {
+            CompletableFuture<?> unused = last.thenCompose(OpenSession::close);
+        }
+    }
+
+    private void recordOpenResult(@Nullable Throwable failure) {
+        openingFault = failure == null
+                ? null
+                : String.valueOf(PluginFutures.unwrap(failure).getMessage());
+    }
+
+    /** Only warns, and in the background: a node that may not read the schema still has to start. */
+    private OpenSession warnAboutReplication(OpenSession open) {
+        CompletableFuture<?> unused = KeyspaceReplication.read(open.session(), settings.keyspace())
+                .thenAccept(found -> found.ifPresent(replication -> replication
+                        .findWarnings(settings, KeyspaceReplication.countServersByDatacenter(open.session()))
+                        .forEach(warning -> LOG.warn("{}", warning))));
+        return open;
+    }
+
+    private void scheduleCheck() {
+        CompletableFuture<?> unused = new CompletableFuture<Boolean>()
+                .completeOnTimeout(true, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+                .thenCompose(due -> isClosed() ? completedFuture(true) : checkHealth())
+                .whenComplete((checked, failure) -> {
+                    if (!isClosed()) {
+                        scheduleCheck();
+                    }
+                });
+    }
+
+    private CompletableFuture<Boolean> checkHealth() {
+        return completedFuture(true)
+                .thenComposeAsync(start -> getOrOpen(), executor)
+                .thenCompose(session -> quorum.check(session)
+                        .thenComposeAsync(outage -> reconnectIfOutagePersists(session, outage), executor));
+    }
+
+    private CompletableFuture<Boolean> reconnectIfOutagePersists(OpenSession session, Duration outage) {
+        if (quorum.fault().isEmpty()) {
+            openingFault = null;
+        }
+        if (outage.compareTo(RECONNECT_BACKOFF) < 0
+                || System.nanoTime() - lastReconnectNanos < RECONNECT_BACKOFF.toNanos()) {
+            return completedFuture(true);
+        }
+        return reconnect(session).whenComplete((replaced, failure) -> {
+            lastReconnectNanos = System.nanoTime();
+            recordOpenResult(failure);
+        });
+    }
+
+    /** Never creates tables: they would be empty, while the entities in memory are not. */
+    private CompletableFuture<Boolean> reconnect(OpenSession oldSession) {
+        CassandraSettings existing = new CassandraSettings(
+                settings.keyspace(),
+                CassandraSettings.Schema.REQUIRED,
+                settings.staleWritesFoundAtRecovery(),
+                settings.driver());
+        return DriverSessions.open(existing).thenCompose(newSession -> {
+            if (!newSession
+                    .storeIdentity()
+                    .identity()
+                    .equals(oldSession.storeIdentity().identity())) {
+                CompletableFuture<?> unused = newSession.close();
+                return failedFuture(new IllegalStateException("The keyspace [" + settings.keyspace() + "] at "
+                        + DriverSettings.contactPoints(settings.driver())
+                        + " is not the store that this node started with (identity "
+                        + newSession.storeIdentity().identity() + " instead of "
+                        + oldSession.storeIdentity().identity()
+                        + "). Correct the addresses, or restart all nodes to use it."));
+            }
+            // If the outage simply ended, replacing the old session would abort its requests for nothing.
+            return quorum.check(oldSession).thenCompose(outage -> {
+                OpenSession unneeded = quorum.fault().isPresent() && replaceWith(newSession) ? oldSession : newSession;
+                CompletableFuture<?> unused = unneeded.close();
+                return completedFuture(true);
+            });
+        });
+    }
+
+    private synchronized boolean replaceWith(OpenSession newSession) {
+        if (isClosed) {
+            return false;
+        }
+        current = completedFuture(newSession);
+        quorum.onQuorumAvailable();
+        LOG.info("Reconnected to Cassandra through {}", DriverSettings.contactPoints(settings.driver()));
+        return true;
+    }
+
+    private synchronized boolean isClosed() {
+        return isClosed;
+    }
+}

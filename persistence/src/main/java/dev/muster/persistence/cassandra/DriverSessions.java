@@ -1,0 +1,110 @@
+package dev.muster.persistence.cassandra;
+
+import com.datastax.oss.driver.api.core.AllNodesFailedException;
+import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.auth.AuthenticationException;
+import com.datastax.oss.driver.api.core.metadata.Node;
+import com.datastax.oss.driver.internal.core.config.typesafe.DefaultDriverConfigLoader;
+import com.typesafe.config.Config;
+import dev.muster.persistence.plugin.PluginFutures;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+
+/** Opens sessions as the driver's configuration says. */
+public final class DriverSessions {
+    private static final long DEFAULT_TIMEOUT_SECONDS = 30;
+
+    private DriverSessions() {}
+
+    /**
+     * A new session, without a keyspace of its own; its tables may be missing. Fails with a sentence that says why and what to do.
+     */
+    public static CompletableFuture<CqlSession> open(Config driver) {
+        return CqlSession.builder()
+                .withConfigLoader(new DefaultDriverConfigLoader(() -> DriverSettings.effectiveConfig(driver), false))
+                .withClassLoader(DriverSessions.class.getClassLoader())
+                .buildAsync()
+                .toCompletableFuture()
+                .exceptionallyCompose(failure ->
+                        CompletableFuture.failedFuture(explainConnectFailure(driver, PluginFutures.unwrap(failure))))
+                .thenCompose(session -> closeOnFailure(session, requireDatacenter(session, driver)));
+    }
+
+    /** A new session whose tables are there, made if the settings say so. */
+    static CompletableFuture<OpenSession> open(CassandraSettings settings) {
+        return open(settings.driver())
+                .thenCompose(session -> closeOnFailure(
+                        session,
+                        CassandraSchema.verifyOrCreate(session, settings)
+                                .thenApply(store -> new OpenSession(session, settings.keyspace(), store))));
+    }
+
+    private static <T> CompletableFuture<T> closeOnFailure(CqlSession session, CompletableFuture<T> next) {
+        return next.whenComplete((done, failure) -> {
+            if (failure != null) {
+                CompletionStage<Void> unused = session.closeAsync();
+            }
+        });
+    }
+
+    /** The driver sends nothing to servers elsewhere, so a wrong name would only show as "no node was available". */
+    private static CompletableFuture<CqlSession> requireDatacenter(CqlSession session, Config driver) {
+        String local = driver.getString(DriverSettings.DATACENTER);
+        SortedSet<String> datacenters = session.getMetadata().getNodes().values().stream()
+                .map(Node::getDatacenter)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toCollection(TreeSet::new));
+        return datacenters.contains(local)
+                ? CompletableFuture.completedFuture(session)
+                : CompletableFuture.failedFuture(
+                        new IllegalStateException(DriverSettings.ROOT + "." + DriverSettings.DATACENTER
+                                + " must be one of Cassandra's data centers, " + datacenters + ", was " + local));
+    }
+
+    private static Throwable explainConnectFailure(Config driver, Throwable failure) {
+        if (!(failure instanceof AllNodesFailedException unreachable)) {
+            return failure;
+        }
+        boolean isAuthenticationFailure = unreachable.getAllErrors().values().stream()
+                .flatMap(errors -> errors.stream())
+                .anyMatch(AuthenticationException.class::isInstance);
+        return new IllegalStateException(
+                isAuthenticationFailure
+                        ? "Cassandra rejected the user name or password; correct " + DriverSettings.ROOT
+                                + ".advanced.auth-provider"
+                        : "No Cassandra server responds at " + DriverSettings.contactPoints(driver)
+                                + "; start it, or correct " + DriverSettings.CONTACT_POINTS,
+                failure);
+    }
+
+    /**
+     * Waits for something that has its own bounds.
+     *
+     * @throws IllegalStateException if it fails, with the message of what failed
+     */
+    static <T> T await(CompletableFuture<T> future) {
+        return await(future, DEFAULT_TIMEOUT_SECONDS);
+    }
+
+    /** As {@link #await(CompletableFuture)}, with another time limit. */
+    static <T> T await(CompletableFuture<T> future, long timeoutSeconds) {
+        try {
+            return future.get(timeoutSeconds, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("Interrupted while waiting for Cassandra", interrupted);
+        } catch (ExecutionException failed) {
+            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+            throw new IllegalStateException(String.valueOf(cause.getMessage()), cause);
+        } catch (TimeoutException timeout) {
+            throw new IllegalStateException("Cassandra did not respond within " + timeoutSeconds + " s", timeout);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package dev.muster.persistence.cassandra;
+
+import com.datastax.oss.driver.api.core.ConsistencyLevel;
+import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.cql.Row;
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
+import com.datastax.oss.driver.api.core.metadata.Node;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * The replication of a keyspace, and the risks that it carries.
+ *
+ * @param factors the number of replicas per data center. {@code SimpleStrategy} has the single key {@link #SIMPLE_STRATEGY_KEY},
+ *     and a strategy that Muster does not know has none
+ * @param hasDurableWrites whether writes go through the commit log
+ */
+record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurableWrites) {
+    static final String SIMPLE_STRATEGY_KEY = "replication_factor";
+
+    private static final int MIN_FAULT_TOLERANT = 3;
+
+    KeyspaceReplication {
+        factors = Collections.unmodifiableSortedMap(new TreeMap<>(factors));
+    }
+
+    /** Reads the replication of a keyspace; the result is empty if the keyspace does not exist. */
+    static CompletableFuture<Optional<KeyspaceReplication>> read(CqlSession session, String keyspace) {
+        SimpleStatement query = SimpleStatement.newInstance(
+                        "SELECT replication, durable_writes FROM system_schema.keyspaces WHERE keyspace_name = ?",
+                        keyspace.toLowerCase(Locale.ROOT))
+                .setExecutionProfileName(DriverSettings.READS_PROFILE)
+                .setConsistencyLevel(ConsistencyLevel.ONE)
+                .setIdempotent(true);
+        return session.executeAsync(query)
+                .toCompletableFuture()
+                .thenApply(rows -> Optional.ofNullable(rows.one()).map(KeyspaceReplication::fromRow));
+    }
+
+    private static KeyspaceReplication fromRow(Row row) {
+        SortedMap<String, Integer> factors = new TreeMap<>();
+        Objects.requireNonNull(row.getMap("replication", String.class, String.class))
+                .forEach((option, value) -> {
+                    if (value.matches("[0-9]{1,9}")) {
+                        factors.put(option, Integer.parseInt(value));
+                    }
+                });
+        return new KeyspaceReplication(factors, row.getBoolean("durable_writes"));
+    }
+
+    /** Counts the servers of each data center, including those that are down. */
+    static SortedMap<String, Integer> countServersByDatacenter(CqlSession session) {
+        return session.getMetadata().getNodes().values().stream()
+                .map(Node::getDatacenter)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toMap(name -> name, name -> 1, Integer::sum, TreeMap::new));
+    }
+
+    /** Returns the CQL map for {@code WITH replication = ...}. */
+    String toCql() {
+        String strategy = factors.containsKey(SIMPLE_STRATEGY_KEY) ? "SimpleStrategy" : "NetworkTopologyStrategy";
+        return factors.entrySet().stream()
+                .map(factor -> ", '" + factor.getKey().replace("'", "''") + "': " + factor.getValue())
+                .collect(Collectors.joining("", "{'class': '" + strategy + "'", "}"));
+    }
+
+    /** Returns one message for each risk. A single server on this machine is for development, so one replica is fine. */
+    List<String> findWarnings(CassandraSettings settings, Map<String, Integer> servers) {
+        String subject = "The keyspace [" + settings.keyspace() + "] ";
+        String remedy = " Change it with ALTER KEYSPACE, then run a full repair.";
+        String local = settings.driver().getString(DriverSettings.DATACENTER);
+        int allServers = sum(servers);
+        List<String> warnings = new ArrayList<>();
+        factors.forEach((datacenter, factor) -> {
+            boolean isSimpleStrategy = datacenter.equals(SIMPLE_STRATEGY_KEY);
+            int available = isSimpleStrategy ? allServers : servers.getOrDefault(datacenter, 0);
+            if (factor > available) {
+                warnings.add(subject + "has a replication factor of " + factor
+                        + (isSimpleStrategy ? "" : " in " + datacenter)
+                        + ", but the number of servers is " + available
+                        + ". The missing replicas count as down. Add servers or lower the factor.");
+            }
+        });
+        int quorumReplicas = DriverSettings.isLocalQuorumUsed(settings.driver())
+                ? factors.getOrDefault(SIMPLE_STRATEGY_KEY, factors.getOrDefault(local, 0))
+                : sum(factors);
+        boolean isDevelopment =
+                quorumReplicas == 1 && allServers == 1 && DriverSettings.isLoopbackOnly(settings.driver());
+        if (!factors.isEmpty() && quorumReplicas < MIN_FAULT_TOLERANT && !isDevelopment) {
+            warnings.add(subject + "has a replication factor of " + quorumReplicas
+                    + ", so requests fail as soon as one server" + " is down. Production needs at least "
+                    + MIN_FAULT_TOLERANT + "." + remedy);
+        }
+        if (factors.containsKey(SIMPLE_STRATEGY_KEY) && servers.size() > 1) {
+            warnings.add(subject + "uses SimpleStrategy, which ignores data centers, but Cassandra has "
+                    + servers.keySet() + ". It needs NetworkTopologyStrategy." + remedy);
+        }
+        if (!hasDurableWrites) {
+            warnings.add(subject + "has durable_writes = false, so a server that crashes loses acknowledged writes."
+                    + " Turn it on with ALTER KEYSPACE.");
+        }
+        return warnings;
+    }
+
+    private static int sum(Map<String, Integer> counts) {
+        return counts.values().stream().mapToInt(Integer::intValue).sum();
+    }
+}

@@ -1,0 +1,43 @@
+package dev.muster.persistence.plugin;
+
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes the journal entries that hold an entity's stored replies, messages and reminders. They are not events, so
+ * deleting them must not show as a gap in the event log.
+ *
+ * <p>The sharding module writes these entries, and the two modules do not depend on each other. The serializer id and
+ * the manifests are part of the stored format, so they cannot change.
+ */
+public final class BookkeepingEntries {
+    /** The id of the sharding module's envelope serializer. */
+    public static final int SERIALIZER_ID = 1_771_001;
+
+    /** The only manifest of that serializer that holds a user's event. */
+    public static final String EVENT_MANIFEST = "E";
+
+    /** The manifests in an entity's journal: its events and the two forms of its bookkeeping. */
+    private static final Set<String> ENTITY_MANIFESTS = Set.of(EVENT_MANIFEST, "K", "M");
+
+    private BookkeepingEntries() {}
+
+    public static boolean isBookkeeping(SerializedValue payload) {
+        return isBookkeeping(payload.serializerId(), payload.manifest());
+    }
+
+    public static boolean isBookkeeping(@Nullable Integer serializerId, @Nullable String manifest) {
+        return serializerId != null && serializerId == SERIALIZER_ID && !EVENT_MANIFEST.equals(manifest);
+    }
+
+    /**
+     * Returns whether an entity wrote this entry, so that no sequence number before it was skipped: an entity makes one write at a time
+     * and stops if it fails. Other persistent actors may continue, which leaves the numbers of rejected events unused.
+     */
+    public static boolean isWrittenByEntity(@Nullable Integer serializerId, @Nullable String manifest) {
+        return serializerId != null
+                && serializerId == SERIALIZER_ID
+                && manifest != null
+                && ENTITY_MANIFESTS.contains(manifest);
+    }
+}

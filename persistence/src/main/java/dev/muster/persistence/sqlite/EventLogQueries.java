@@ -1,0 +1,125 @@
+package dev.muster.persistence.sqlite;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import dev.muster.persistence.plugin.SerializedValue;
+import dev.muster.persistence.plugin.SliceStripe;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.pekko.serialization.Serialization;
+
+/**
+ * The events of all entities in the order in which they were committed. A number is given to an event while its transaction holds the
+ * write lock, which only one process has at a time; so whoever has read up to a number has seen every lower one there will ever be.
+ */
+final class EventLogQueries {
+    /** How many events one read gives at most. */
+    static final int MAX_PAGE_EVENTS = 500;
+
+    /** After how many bytes of events one read ends. */
+    private static final int MAX_PAGE_BYTES = 8 << 20;
+
+    /** How many numbers one read looks at, so that it ends soon where hardly any event is of the type. */
+    private static final int MAX_SCANNED_ORDINALS = 20_000;
+
+    /**
+     * Which events.
+     *
+     * @param idPrefix what their persistence ids begin with; ends with {@code |}
+     */
+    record EventFilter(String idPrefix, Slices slices, SliceStripe stripe) {}
+
+    /** Some events, and the number up to which there is none that is not among them. */
+    record LogPage(long readTo, List<EntityEvent<Object>> events) {}
+
+    private EventLogQueries() {}
+
+    /** An event's number in one store, as an offset: {@code 4711@0123456789abcdef0123456789abcdef}. */
+    record SqliteOffset(long ordinal, String identity) {
+        private static final Pattern FORMAT = Pattern.compile("([0-9]{1,18})@([0-9a-f]{32})");
+
+        static SqliteOffset parse(EventOffset offset) {
+            Matcher text = FORMAT.matcher(offset.text());
+            if (!text.matches()) {
+                throw new IllegalArgumentException("[" + offset.text() + "] is not a valid offset of a SQLite store.");
+            }
+            return new SqliteOffset(Long.parseLong(text.group(1)), text.group(2));
+        }
+
+        EventOffset toEventOffset() {
+            return new EventOffset(ordinal + "@" + identity);
+        }
+    }
+
+    /** The highest number that was ever given; 0 if none was. */
+    static long highestOrdinal(JournalConnection db) throws SQLException {
+        return db.queryLong("SELECT ordinal FROM store");
+    }
+
+    /** The next events after a number, in order. */
+    static LogPage readPageAfter(JournalConnection db, Serialization serialization, EventFilter filter, long ordinal)
+            throws SQLException {
+        // Read first: what is committed between the two statements belongs to the next page.
+        long lastOrdinal = Math.min(highestOrdinal(db), ordinal + MAX_SCANNED_ORDINALS);
+        String identity = db.storeIdentity();
+        List<EntityEvent<Object>> events = new ArrayList<>();
+        try (ResultSet rows = db.query(
+                """
+                SELECT ordinal, persistence_id, sequence_nr, timestamp, serializer_id, serializer_manifest, payload,
+                    length(payload)
+                FROM event CROSS JOIN entity USING (entity)
+                WHERE ordinal > ? AND ordinal <= ? AND slice BETWEEN ? AND ? AND slice % ? = ?
+                    AND substr(persistence_id, 1, ?) = ? AND (payload IS NOT NULL OR adapter_manifest <> ?)
+                ORDER BY ordinal LIMIT ?""",
+                ordinal,
+                lastOrdinal,
+                filter.slices().first(),
+                filter.slices().last(),
+                filter.stripe().count(),
+                filter.stripe().index(),
+                filter.idPrefix().length(),
+                filter.idPrefix(),
+                Tombstones.SILENT,
+                MAX_PAGE_EVENTS)) {
+            long bytes = 0;
+            while (rows.next()) {
+                events.add(new EntityEvent<>(
+                        rows.getString(2),
+                        rows.getLong(3),
+                        Instant.ofEpochMilli(rows.getLong(4)),
+                        new SqliteOffset(rows.getLong(1), identity).toEventOffset(),
+                        SerializedValue.readAndDeserialize(serialization, rows, 5)));
+                bytes += rows.getLong(8);
+                if (events.size() == MAX_PAGE_EVENTS || bytes >= MAX_PAGE_BYTES) {
+                    lastOrdinal = rows.getLong(1);
+                    break;
+                }
+            }
+        }
+        return new LogPage(lastOrdinal, List.copyOf(events));
+    }
+
+    /** Where an offset points to, if it is one of this store and the store has come so far. */
+    static long resolveOrdinal(JournalConnection db, EventOffset offset) throws SQLException {
+        if (offset.equals(EventOffset.START)) {
+            return 0;
+        }
+        SqliteOffset parsed = SqliteOffset.parse(offset);
+        if (!parsed.identity().equals(db.storeIdentity())) {
+            throw new IllegalArgumentException("The offset [" + offset.text()
+                    + "] belongs to another store. Reset the projections and read from the start.");
+        }
+        if (parsed.ordinal() > highestOrdinal(db)) {
+            throw new IllegalArgumentException("The offset [" + offset.text()
+                    + "] is ahead of the store, which must have been restored from an older copy. Read "
+                    + "from the start.");
+        }
+        return parsed.ordinal();
+    }
+}

@@ -1,0 +1,119 @@
+package dev.muster.persistence.sqlite;
+
+import dev.muster.persistence.StoreFault;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
+/** What SQLite's error codes mean to an operator. */
+final class SqliteErrors {
+    private static final int PRIMARY_CODE_MASK = 0xff;
+
+    private SqliteErrors() {}
+
+    static boolean isBusy(SQLException failure) {
+        return primaryCodeOf(failure) == SQLiteErrorCode.SQLITE_BUSY.code
+                || primaryCodeOf(failure) == SQLiteErrorCode.SQLITE_LOCKED.code;
+    }
+
+    /** Whether it lies in the work itself, as two events with one number do, so that other work of the same transaction may go on. */
+    static boolean isConstraintViolation(SQLException failure) {
+        return primaryCodeOf(failure) == SQLiteErrorCode.SQLITE_CONSTRAINT.code;
+    }
+
+    static StoreFault.Kind faultKindOf(SQLException failure) {
+        return switch (SQLiteErrorCode.getErrorCode(primaryCodeOf(failure))) {
+            case SQLITE_BUSY, SQLITE_LOCKED -> StoreFault.Kind.LOCKED;
+            case SQLITE_FULL -> StoreFault.Kind.FULL;
+            case SQLITE_CORRUPT, SQLITE_NOTADB -> StoreFault.Kind.DAMAGED;
+            default -> StoreFault.Kind.UNAVAILABLE;
+        };
+    }
+
+    /** The same failure with a sentence that names the file, the likely cause and what to do. */
+    static SQLException withExplanation(Path file, SQLException failure) {
+        if (!(failure instanceof SQLiteException)) {
+            return failure;
+        }
+        String message =
+                "The journal file [" + file + "] " + describeCauseAndRemedy(file, primaryCodeOf(failure), failure);
+        return new SQLException(message, failure.getSQLState(), failure.getErrorCode(), failure);
+    }
+
+    /** Creates folder and file, and refuses what SQLite would only call "unable to open". */
+    static void prepareFile(Path file) throws SQLException {
+        Path directory = file.getParent();
+        if (directory == null || Files.isDirectory(file)) {
+            throw new SQLException("The journal file [" + file + "] is a directory; name a file inside it.");
+        }
+        if (Files.exists(directory) && !Files.isDirectory(directory)) {
+            throw new SQLException("The journal file [" + file + "] cannot be created because [" + directory
+                    + "] is not a directory; choose another path.");
+        }
+        try {
+            OwnerOnlyFiles.createDirectory(directory);
+        } catch (IOException failure) {
+            throw new SQLException(
+                    "The journal file [" + file + "] cannot be created because its directory [" + directory
+                            + "] cannot be created; check the path and its permissions.",
+                    failure);
+        }
+        requireNoOrphanedWal(file);
+        if (Files.exists(file) ? !Files.isWritable(file) : !Files.isWritable(directory)) {
+            throw new SQLException("The journal file [" + file
+                    + "] is not writable for this user; check the permissions of the file and its directory.");
+        }
+        try {
+            OwnerOnlyFiles.createFile(file);
+        } catch (IOException failure) {
+            throw new SQLException(
+                    "The journal file [" + file + "] cannot be created: " + failure.getMessage(), failure);
+        }
+    }
+
+    /** SQLite would delete a log whose file is gone or emptied, and with it all that was not yet copied into the file. */
+    private static void requireNoOrphanedWal(Path file) throws SQLException {
+        Path walFile = JournalFiles.walPathOf(file);
+        if (sizeOf(walFile) > 0 && sizeOf(file) == 0) {
+            throw new SQLException(
+                    "The journal file [" + file + "] is missing or empty, but its write-ahead log [" + walFile
+                            + "] still contains writes; restore the journal file, or move the log away to start empty.");
+        }
+    }
+
+    /** Another process may delete its log at any moment, as the last one that closes it does. */
+    private static long sizeOf(Path file) throws SQLException {
+        try {
+            return Files.size(file);
+        } catch (NoSuchFileException absent) {
+            return 0;
+        } catch (IOException failure) {
+            throw new SQLException(
+                    "The journal file [" + file + "] is not accessible; check its permissions.", failure);
+        }
+    }
+
+    private static String describeCauseAndRemedy(Path file, int code, SQLException failure) {
+        SQLiteErrorCode errorCode = SQLiteErrorCode.getErrorCode(code);
+        return switch (errorCode) {
+            case SQLITE_BUSY, SQLITE_LOCKED ->
+                "is locked by " + WriteLockOwner.describeOwner(file).orElse("another process")
+                        + "; writes resume when that process continues or exits.";
+            case SQLITE_CORRUPT, SQLITE_NOTADB ->
+                "is corrupt or not a SQLite database; stop all nodes, keep a copy of it and of its "
+                        + "-wal file, and restore a backup or the output of \"muster ctl journal rescue\".";
+            case SQLITE_READONLY, SQLITE_PERM, SQLITE_CANTOPEN ->
+                "is not writable; check the permissions of the file, its -wal and -shm files and its " + "directory.";
+            case SQLITE_FULL -> "cannot grow because the disk is full; free some space.";
+            default -> "cannot be used (" + failure.getMessage() + ").";
+        };
+    }
+
+    private static int primaryCodeOf(SQLException failure) {
+        return failure.getErrorCode() & PRIMARY_CODE_MASK;
+    }
+}

@@ -1,0 +1,121 @@
+package dev.muster.persistence.sqlite;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.StoreFault;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** A few threads that read one file, each read on a connection of its own. In WAL mode they do not wait for writers. */
+final class SqliteReaderPool implements AutoCloseable {
+    private static final Logger LOG = OneLineLogger.of(SqliteReaderPool.class);
+    private static final int MAX_QUEUED_READS = 100_000;
+    private static final long IDLE_SECONDS = 10;
+
+    private final SqliteSettings settings;
+    private final PinnedFile file;
+    private final SqliteFaultTracker faultTracker;
+    private final ThreadPoolExecutor threads;
+    private final Deque<JournalConnection> idleConnections = new ArrayDeque<>();
+    /** Guarded by {@link #idleConnections}. A read that outlives the wait of {@link #close} closes its own connection. */
+    private boolean isClosed;
+
+    SqliteReaderPool(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
+        this.settings = settings;
+        this.file = file;
+        this.faultTracker = faultTracker;
+        AtomicInteger threadCount = new AtomicInteger();
+        this.threads = new ThreadPoolExecutor(
+                settings.readers(),
+                settings.readers(),
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_QUEUED_READS),
+                task -> {
+                    Thread thread = new Thread(task, "muster-sqlite-reader-" + threadCount.incrementAndGet());
+                    thread.setDaemon(true);
+                    return thread;
+                });
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    /** Reads on one of the threads; the future fails at once if too many reads wait or the readers are closed. */
+    <T extends @Nullable Object> CompletableFuture<T> submit(JournalConnection.SqlWork<T> read) {
+        CompletableFuture<T> future = new CompletableFuture<>();
+        try {
+            threads.execute(() -> executeRead(read, future));
+        } catch (RejectedExecutionException rejected) {
+            future.completeExceptionally(new IllegalStateException(
+                    "The journal file [" + settings.file() + "] is closed or has too many reads waiting.", rejected));
+        }
+        return future;
+    }
+
+    /** Lets the reads that were submitted finish, for at most 10 s, refuses later ones, and closes the connections. */
+    @Override
+    public void close() {
+        threads.shutdown();
+        try {
+            threads.awaitTermination(IDLE_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        synchronized (idleConnections) {
+            isClosed = true;
+            idleConnections.forEach(JournalConnection::closeQuietly);
+            idleConnections.clear();
+        }
+    }
+
+    private <T extends @Nullable Object> void executeRead(
+            JournalConnection.SqlWork<T> read, CompletableFuture<T> future) {
+        JournalConnection db = null;
+        try {
+            db = pollIdleConnection();
+            if (db == null) {
+                db = file.open();
+            }
+            T result = read.run(db);
+            releaseConnection(db);
+            future.complete(result);
+        } catch (Throwable failed) { // Pekko's serialization throws checked exceptions that it does not declare
+            if (db != null) {
+                db.closeQuietly();
+            }
+            future.completeExceptionally(failed instanceof SQLException sql ? explainAndRecordDamage(sql) : failed);
+        }
+    }
+
+    /** Damage shows when it is read, and stays; all else the next write will find out. */
+    private SQLException explainAndRecordDamage(SQLException failed) {
+        SQLException explained = SqliteErrors.withExplanation(settings.file(), failed);
+        if (SqliteErrors.faultKindOf(explained) == StoreFault.Kind.DAMAGED && faultTracker.recordFailure(explained)) {
+            LOG.error("Failed to read the journal [{}]", settings.file(), explained);
+        }
+        return explained;
+    }
+
+    private @Nullable JournalConnection pollIdleConnection() {
+        synchronized (idleConnections) {
+            return idleConnections.poll();
+        }
+    }
+
+    private void releaseConnection(JournalConnection db) {
+        synchronized (idleConnections) {
+            if (!isClosed) {
+                idleConnections.push(db);
+                return;
+            }
+        }
+        db.closeQuietly();
+    }
+}

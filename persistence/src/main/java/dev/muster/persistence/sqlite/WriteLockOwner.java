@@ -1,0 +1,60 @@
+package dev.muster.persistence.sqlite;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The process that keeps others from writing to a file, as Linux tells it. SQLite's writers take turns by a lock on one byte of the
+ * {@code -shm} file; no system gives such a lock to another process while its holder lives, even if that stands still.
+ */
+final class WriteLockOwner {
+    /** Where SQLite's file format (section 2.2.1, "The WAL-Index File Format") puts the lock of writers. */
+    private static final int WRITE_LOCK_OFFSET = 120;
+
+    private static final Path LOCKS = Path.of("/proc/locks");
+    private static final Pattern LOCK_LINE =
+            Pattern.compile("POSIX +\\S+ +WRITE +([1-9][0-9]*) +\\S+:([0-9]+) +([0-9]+) +([0-9]+|EOF)");
+
+    private WriteLockOwner() {}
+
+    /** The process, in words that follow "by"; none where the system does not tell. */
+    static Optional<String> describeOwner(Path database) {
+        try (Stream<String> locks = Files.lines(LOCKS, ISO_8859_1)) {
+            String inode =
+                    Files.getAttribute(Path.of(database + "-shm"), "unix:ino").toString();
+            return locks.map(LOCK_LINE::matcher)
+                    .filter(lock -> lock.find() && lock.group(2).equals(inode) && coversWriteLockByte(lock))
+                    .findFirst()
+                    .map(lock -> describeProcess(lock.group(1)));
+        } catch (IOException | UncheckedIOException | UnsupportedOperationException unavailable) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean coversWriteLockByte(Matcher lock) {
+        return Long.parseLong(lock.group(3)) <= WRITE_LOCK_OFFSET
+                && (lock.group(4).equals("EOF") || Long.parseLong(lock.group(4)) >= WRITE_LOCK_OFFSET);
+    }
+
+    private static String describeProcess(String pid) {
+        return "process " + pid + (isStopped(pid) ? ", which is stopped (resume it with kill -CONT " + pid + ")" : "");
+    }
+
+    /** The state stands behind the name, which is in parentheses and may have some itself. */
+    private static boolean isStopped(String pid) {
+        try {
+            String status = Files.readString(Path.of("/proc", pid, "stat"), ISO_8859_1);
+            return "Tt".indexOf(status.charAt(status.lastIndexOf(')') + 2)) >= 0;
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+}

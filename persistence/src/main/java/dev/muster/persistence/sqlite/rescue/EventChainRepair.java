@@ -1,0 +1,162 @@
+package dev.muster.persistence.sqlite.rescue;
+
+import dev.muster.persistence.Slices;
+import dev.muster.persistence.sqlite.Tombstones;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts the events that could be rescued behind each other again, and finds out what is missing: each event knows the one before it, and each
+ * entity its last one.
+ */
+final class EventChainRepair {
+    /** Tables that are there only while a journal is rescued. */
+    static final List<String> TEMP_TABLES = List.of(
+            "CREATE TEMP TABLE key (persistence_id, number, PRIMARY KEY (number, persistence_id)) WITHOUT ROWID", """
+            CREATE TEMP TABLE snapshot_key (persistence_id, sequence_nr, number,
+                PRIMARY KEY (persistence_id, sequence_nr)) WITHOUT ROWID""");
+
+    /** Those before one that says so are deleted, even if they are still there; and the same event may have come twice. */
+    private static final List<String> CLEAN_UP = List.of(
+            """
+            CREATE TEMP TABLE deleted AS
+            SELECT entity, max(ordinal) AS ordinal, max(iif(adapter_manifest = '%s', 0, ordinal)) AS gap_ordinal
+            FROM event WHERE payload IS NULL GROUP BY entity""".formatted(Tombstones.SILENT),
+            "CREATE INDEX temp.deleted_of ON deleted (entity)",
+            """
+            DELETE FROM event WHERE EXISTS (SELECT 1 FROM deleted
+                WHERE deleted.entity = event.entity AND event.ordinal < deleted.ordinal AND event.ordinal <> gap_ordinal)""",
+            """
+            DELETE FROM event WHERE ordinal IN (
+                SELECT ordinal FROM (
+                    SELECT ordinal, row_number() OVER (PARTITION BY entity, sequence_nr ORDER BY ordinal) AS copy FROM event)
+                WHERE copy > 1)""",
+            """
+            CREATE TEMP TABLE link AS
+            SELECT ordinal, entity, sequence_nr, previous, payload IS NULL AS is_deleted,
+                lag(ordinal, 1, 0) OVER former AS new_previous, lag(sequence_nr, 1, 0) OVER former AS former_sequence_nr
+            FROM event WINDOW former AS (PARTITION BY entity ORDER BY ordinal)""",
+            """
+            CREATE TEMP TABLE tail AS
+            SELECT entity, max(ordinal) AS ordinal, sequence_nr FROM link GROUP BY entity""",
+            "CREATE INDEX temp.tail_of ON tail (entity)");
+
+    /** Snapshots of another form of an entity's state stand under its id with {@code #2} behind the name of its type. */
+    private static final String GAPS = """
+            SELECT persistence_id, first, last,
+                last <= (SELECT max(sequence_nr) FROM snapshot WHERE snapshot.persistence_id IN (entity.persistence_id,
+                    substr(entity.persistence_id, 1, instr(entity.persistence_id, '|') - 1) || '#2'
+                        || substr(entity.persistence_id, instr(entity.persistence_id, '|'))))
+            FROM (
+                SELECT entity, former_sequence_nr + 1 AS first, sequence_nr - 1 AS last FROM link
+                WHERE previous <> new_previous AND NOT is_deleted
+                UNION ALL
+                SELECT entity.entity, coalesce(tail.sequence_nr, 0) + 1, last_sequence_nr
+                FROM entity LEFT JOIN tail USING (entity) WHERE last_ordinal > coalesce(tail.ordinal, 0))
+            JOIN entity USING (entity)
+            WHERE first <= last ORDER BY persistence_id, first""";
+
+    private static final String LOST_KEYS = """
+            SELECT persistence_id FROM key
+            WHERE persistence_id NOT IN (SELECT persistence_id FROM entity)
+                AND persistence_id NOT IN (SELECT persistence_id FROM state)
+            ORDER BY persistence_id""";
+
+    private static final String LOST_SNAPSHOTS = """
+            SELECT persistence_id, sequence_nr FROM snapshot_key
+            EXCEPT SELECT persistence_id, sequence_nr FROM snapshot""";
+
+    private static final List<String> RELINK =
+            List.of("""
+            UPDATE event SET previous = new_previous FROM link
+            WHERE link.ordinal = event.ordinal AND event.previous <> new_previous""", """
+            UPDATE entity SET last_ordinal = coalesce((SELECT ordinal FROM tail WHERE tail.entity = entity.entity), 0),
+                last_sequence_nr =
+                    max(last_sequence_nr, coalesce((SELECT sequence_nr FROM tail WHERE tail.entity = entity.entity), 0))""", "UPDATE store SET ordinal = max(ordinal, coalesce((SELECT max(ordinal) FROM event), 0))");
+
+    private final Connection journal;
+    private final Statement statement;
+    private final RescueLosses losses;
+
+    private EventChainRepair(Connection journal, Statement statement, RescueLosses losses) {
+        this.journal = journal;
+        this.statement = statement;
+        this.losses = losses;
+    }
+
+    /** Mends a journal into which all rows were copied, and says what it lacks. */
+    static void repairAll(Connection journal, RescueLosses losses) throws SQLException {
+        try (Statement statement = journal.createStatement()) {
+            EventChainRepair repair = new EventChainRepair(journal, statement, losses);
+            repair.restoreEntityRows();
+            repair.executeAll(CLEAN_UP);
+            repair.reportLosses();
+            repair.executeAll(RELINK);
+        }
+    }
+
+    /** An entity whose own row is gone may still have its name in the index, which is the same as that of states. */
+    private void restoreEntityRows() throws SQLException {
+        List<Long> orphanedKeys = new ArrayList<>();
+        try (ResultSet rows = statement.executeQuery(
+                "SELECT DISTINCT entity FROM event WHERE entity NOT IN (SELECT entity FROM entity)")) {
+            while (rows.next()) {
+                orphanedKeys.add(rows.getLong(1));
+            }
+        }
+        try (PreparedStatement insertion = journal.prepareStatement(
+                "INSERT INTO entity (entity, persistence_id, slice, epoch) VALUES (?, ?, ?, 0)")) {
+            for (long entityKey : orphanedKeys) {
+                String found = findPersistenceId(entityKey);
+                String persistenceId = found == null ? "unknown|" + entityKey : found;
+                if (found == null) {
+                    losses.add("the persistence id of an entity, which is now [" + persistenceId + "]");
+                }
+                insertion.setLong(1, entityKey);
+                insertion.setString(2, persistenceId);
+                insertion.setInt(3, Slices.of(persistenceId));
+                insertion.executeUpdate();
+            }
+        }
+    }
+
+    /** Nothing if there is none, or more than one that it could be. */
+    private @Nullable String findPersistenceId(long entityKey) throws SQLException {
+        try (ResultSet ids =
+                statement.executeQuery(LOST_KEYS.replace("ORDER BY", "AND number = " + entityKey + " ORDER BY"))) {
+            String persistenceId = ids.next() ? ids.getString(1) : null;
+            return ids.next() ? null : persistenceId;
+        }
+    }
+
+    private void reportLosses() throws SQLException {
+        try (ResultSet gaps = statement.executeQuery(GAPS)) {
+            while (gaps.next()) {
+                losses.add("events " + gaps.getLong(2) + " to " + gaps.getLong(3) + " of [" + gaps.getString(1) + "]"
+                        + (gaps.getBoolean(4) ? ", which a snapshot contains" : ""));
+            }
+        }
+        try (ResultSet keys = statement.executeQuery(LOST_KEYS)) {
+            while (keys.next()) {
+                losses.add("all data of [" + keys.getString(1) + "] except its persistence id");
+            }
+        }
+        try (ResultSet snapshots = statement.executeQuery(LOST_SNAPSHOTS)) {
+            while (snapshots.next()) {
+                losses.add("the snapshot " + snapshots.getLong(2) + " of [" + snapshots.getString(1) + "]");
+            }
+        }
+    }
+
+    private void executeAll(List<String> statements) throws SQLException {
+        for (String sql : statements) {
+            statement.execute(sql);
+        }
+    }
+}

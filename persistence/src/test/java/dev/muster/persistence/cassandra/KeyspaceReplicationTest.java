@@ -1,0 +1,67 @@
+package dev.muster.persistence.cassandra;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class KeyspaceReplicationTest {
+    private static final String REMOTE = "basic.contact-points = [\"db.invalid:9042\"]";
+    private static final String LOOPBACK = "basic.contact-points = [\"127.0.0.1:9042\"]";
+
+    @Test
+    void three_replicas_on_three_servers_need_no_warning() {
+        assertThat(warnings(REMOTE, Map.of("east", 3), Map.of("east", 3))).isEmpty();
+    }
+
+    @Test
+    void two_replicas_survive_no_failure() {
+        assertThat(warnings(REMOTE, Map.of("east", 2), Map.of("east", 3)))
+                .singleElement()
+                .asString()
+                .contains("replication factor of 2, so requests fail as soon as one server is down");
+    }
+
+    @Test
+    void one_replica_is_fine_only_for_a_single_server_on_this_machine() {
+        assertThat(warnings(LOOPBACK, Map.of("east", 1), Map.of("east", 1))).isEmpty();
+        assertThat(warnings(LOOPBACK, Map.of("east", 1), Map.of("east", 3))).hasSize(1);
+        assertThat(warnings(REMOTE, Map.of("east", 1), Map.of("east", 1))).hasSize(1);
+    }
+
+    @Test
+    void replicas_in_other_data_centers_do_not_count_for_a_local_quorum() {
+        Map<String, Integer> factors = Map.of("east", 1, "west", 3);
+        String local = REMOTE + ", profiles.muster.basic.request.consistency = LOCAL_QUORUM";
+
+        assertThat(warnings(REMOTE, factors, factors)).isEmpty();
+        assertThat(warnings(local, factors, factors)).singleElement().asString().contains("factor of 1");
+    }
+
+    @Test
+    void replicas_without_a_server_are_reported() {
+        assertThat(warnings(REMOTE, Map.of("east", 3), Map.of("east", 2)))
+                .singleElement()
+                .asString()
+                .contains("factor of 3 in east, but the number of servers is 2");
+    }
+
+    @Test
+    void the_simple_strategy_is_reported_if_there_are_several_data_centers() {
+        assertThat(warnings(REMOTE, Map.of(KeyspaceReplication.SIMPLE_STRATEGY_KEY, 3), Map.of("east", 3, "west", 3)))
+                .singleElement()
+                .asString()
+                .contains("SimpleStrategy");
+    }
+
+    private static List<String> warnings(String driver, Map<String, Integer> factors, Map<String, Integer> servers) {
+        CassandraSettings settings = CassandraSettings.from(
+                ConfigFactory.parseString(driver + ", basic.load-balancing-policy.local-datacenter = east")
+                        .atKey(DriverSettings.ROOT)
+                        .withFallback(ConfigFactory.defaultReference()));
+        return new KeyspaceReplication(new TreeMap<>(factors), true).findWarnings(settings, servers);
+    }
+}

@@ -1,0 +1,212 @@
+package dev.muster.runtime.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.membership.Member;
+import dev.muster.membership.NodeId;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
+import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
+import dev.muster.runtime.web.WebRequest;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.placement.ShardId;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** What an operator asks of the whole cluster, or tells its members, through this node. Calls block for up to {@link MemberQueryClient#QUERY_TIMEOUT}, twice at most. */
+final class ClusterEndpoints {
+    private static final int DEFAULT_HOT_LIMIT = 20;
+    private static final int MAX_HOT_LIMIT = 128;
+
+    private final Node node;
+    private final List<EntityType<?>> types;
+    private final MemberQueryClient queryClient;
+
+    /** @param healthy whether every member is reachable, and all that can be asked have said that they are ready */
+    record ClusterStatus(
+            String cluster,
+            String node,
+            boolean healthy,
+            List<String> unreachable,
+            List<JsonNode> rows,
+            List<MissingMember> missing) {}
+
+    record MemberList(String cluster, List<AdminViews.MemberRow> rows) {}
+
+    /** @param owner null if no member hosts the shard, or none of those that have answered */
+    record EntityLocation(
+            String type,
+            String id,
+            int shard,
+            @Nullable String owner,
+            boolean reachable,
+            List<MissingMember> missing) {}
+
+    /** @param self whether it is the node that was asked, whose pages end with it */
+    record DrainResponse(String member, String uid, boolean self) {}
+
+    ClusterEndpoints(Node node, List<EntityType<?>> types) {
+        this.node = node;
+        this.types = types;
+        this.queryClient = new MemberQueryClient(node.system());
+    }
+
+    ClusterStatus queryStatus() {
+        QueryResult queryResult = queryClient.queryAll(newQuery("status"));
+        List<String> unreachable = node.membership().members().stream()
+                .filter(member -> !member.isReachable())
+                .map(member -> member.node().address())
+                .toList();
+        boolean isHealthy = queryResult.missing().stream()
+                        .map(MissingMember::reason)
+                        .allMatch(MemberQueryClient.EARLIER_RELEASE_REASON::equals)
+                && queryResult.rows().stream().allMatch(row -> row.path("ready").asBoolean())
+                && unreachable.isEmpty();
+        return new ClusterStatus(
+                node.settings().clusterName(),
+                node.self().node().address(),
+                isHealthy,
+                unreachable,
+                queryResult.rows(),
+                queryResult.missing());
+    }
+
+    MemberList listMembers() {
+        return new MemberList(node.settings().clusterName(), AdminViews.memberRows(node.membership()));
+    }
+
+    QueryResult queryShards(WebRequest request) {
+        return request.query("type").isPresent()
+                ? queryClient
+                        .queryAll(newQuery("shards", request))
+                        .sorted(Comparator.comparingInt(row -> row.path("shard").asInt()))
+                : queryClient.queryAll(newQuery("types")).sorted(byTextField("type"));
+    }
+
+    QueryResult queryHotEntities(WebRequest request) {
+        int limit = QueryParameters.intOrDefault(request, "limit", DEFAULT_HOT_LIMIT, MAX_HOT_LIMIT);
+        QueryResult all = queryClient
+                .queryAll(newQuery("hot", request).put("limit", limit))
+                .sorted(Comparator.comparingDouble(row -> -row.path("perSecond").asDouble()));
+        return new QueryResult(all.rows().stream().limit(limit).toList(), all.missing(), all.omitted());
+    }
+
+    QueryResult queryStuckWorkflows(WebRequest request) {
+        return queryClient.queryAll(newQuery("stuck", request)).sorted(byTimeField("since"));
+    }
+
+    QueryResult queryLocks() {
+        return queryClient
+                .queryAll(newQuery("locks"))
+                .sorted(byTextField("kind")
+                        .thenComparing(byTextField("name"))
+                        .thenComparing(row -> !row.hasNonNull("token")));
+    }
+
+    QueryResult queryDecisions() {
+        return queryClient.queryAll(newQuery("decisions")).sorted(byTimeField("at"));
+    }
+
+    /** Pekko names no owner at all while one member is silent; then the others are asked whether they are it. */
+    EntityLocation locateEntity(WebRequest request) {
+        EntityType<?> type = QueryParameters.requireEntityType(request, types);
+        String id = QueryParameters.requireString(request, "id");
+        int shard = ShardId.of(id, node.settings().hosting().shards()).number();
+        Optional<String> owner;
+        List<MissingMember> missing = List.of();
+        try {
+            owner = node.where(type.type(), id)
+                    .toCompletableFuture()
+                    .orTimeout(MemberQueryClient.QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join()
+                    .map(NodeId::address);
+        } catch (CompletionException lookupFailure) {
+            QueryResult queryResult =
+                    queryClient.queryAll(newQuery("shards", request).put("shard", shard));
+            owner = queryResult.rows().stream()
+                    .map(row -> row.path("member").asText())
+                    .findFirst();
+            missing = owner.isPresent() ? List.of() : queryResult.missing();
+        }
+        String address = owner.orElse(null);
+        boolean isReachable = node.membership().members().stream()
+                .anyMatch(member -> member.node().address().equals(address) && member.isReachable());
+        return new EntityLocation(type.name(), id, shard, address, isReachable, missing);
+    }
+
+    QueryResult setLogLevel(WebRequest request) {
+        String logger = request.query("logger").orElse(LogLevels.ROOT);
+        String level = LogLevels.validateLevel(logger, QueryParameters.requireString(request, "level"));
+        ObjectNode query = newQuery("log").put("logger", logger).put("level", level);
+        return request.query("member").isPresent()
+                ? queryClient.queryMatching(resolveMember(request).node()::equals, query)
+                : queryClient.queryAll(query);
+    }
+
+    DrainResponse drainMember(WebRequest request) {
+        Member member = resolveMember(request);
+        NodeId target = member.node();
+        Optional<String> obstacle =
+                NodeDrain.findReasonNotToDrain(member, node.membership().members());
+        if (obstacle.isPresent() && !request.query("force").orElse("").equals("true")) {
+            throw new AdminRequestException(409, target.address() + " was not drained: " + obstacle.get());
+        }
+        QueryResult queryResult = queryClient.queryMatching(target::equals, newQuery("drain"));
+        if (queryResult.rows().isEmpty()) {
+            String reason = queryResult.missing().stream()
+                    .map(MissingMember::reason)
+                    .findFirst()
+                    .orElse("is no longer a member");
+            throw new AdminRequestException(409, target.address() + " did not confirm the drain: it " + reason);
+        }
+        return new DrainResponse(
+                target.address(),
+                AdminViews.formatUid(target),
+                target.equals(node.self().node()));
+    }
+
+    /** The member with the address that {@code member} names; a host will do where it has only one. */
+    private Member resolveMember(WebRequest request) {
+        String name = QueryParameters.requireString(request, "member");
+        List<Member> members = node.membership().members();
+        List<Member> matches = members.stream()
+                .filter(member -> member.status() != Member.Status.DOWN)
+                .filter(member -> member.node().address().equalsIgnoreCase(name)
+                        || member.node().host().equalsIgnoreCase(name))
+                .toList();
+        if (matches.size() != 1) {
+            throw new IllegalArgumentException("[" + name + "] must match exactly one of the members "
+                    + members.stream().map(member -> member.node().address()).toList() + ", but matches "
+                    + matches.size());
+        }
+        return matches.get(0);
+    }
+
+    private static ObjectNode newQuery(String name) {
+        return AdminJson.newObject().put("ask", name);
+    }
+
+    /** About the type that the request names, or all. */
+    private ObjectNode newQuery(String name, WebRequest request) {
+        return request.query("type").isPresent()
+                ? newQuery(name)
+                        .put(
+                                "type",
+                                QueryParameters.requireEntityType(request, types)
+                                        .name())
+                : newQuery(name);
+    }
+
+    private static Comparator<JsonNode> byTextField(String field) {
+        return Comparator.comparing(row -> row.path(field).asText());
+    }
+
+    private static Comparator<JsonNode> byTimeField(String field) {
+        return Comparator.comparing(row -> Instant.parse(row.path(field).asText()));
+    }
+}

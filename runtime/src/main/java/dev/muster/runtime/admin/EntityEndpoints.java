@@ -1,0 +1,236 @@
+package dev.muster.runtime.admin;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.store.StoreReaders;
+import dev.muster.runtime.web.WebRequest;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.bridge.StoredEntityInspector;
+import dev.muster.sharding.bridge.StoredEntityInspectors;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.jspecify.annotations.Nullable;
+
+/** What entities have stored, read from the store by this node: no entity is woken, and no other member is needed. Calls block. */
+final class EntityEndpoints {
+    private static final int DEFAULT_EVENT_COUNT = 10;
+    private static final int MAX_EVENT_COUNT = 1000;
+
+    /** An answer has events up to so many stored bytes, and one more. */
+    private static final int MAX_RESPONSE_BYTES = 4 << 20;
+
+    /** How far back the last events are looked for among what an entity stores beside them. */
+    private static final int MAX_LOOKBACK = 100_000;
+
+    private static final int DEFAULT_SINCE_SECONDS = 300;
+    private static final int MAX_SINCE_SECONDS = 999_999_999;
+
+    /** Recoveries need the store, too. */
+    private static final int MAX_CONCURRENT_READS = 4;
+
+    /** Longer than one who follows events on Cassandra waits for the next second. */
+    private static final Duration READ_PERMIT_TIMEOUT = Duration.ofMillis(1500);
+
+    private final Node node;
+    private final List<EntityType<?>> types;
+    private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
+
+    /**
+     * @param event the name of its type; null where the events up to this number are deleted
+     * @param value null as {@code event} is
+     */
+    record EventRow(
+            String id,
+            long sequenceNr,
+            String storedAt,
+            @Nullable String event,
+            @Nullable JsonNode value) {}
+
+    /** @param fault why there is no state, or what it lacks */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record EventSourcedView(
+            String type,
+            String id,
+            long sequenceNr,
+            @Nullable JsonNode state,
+            @Nullable String fault,
+            List<EventRow> events) {}
+
+    record DurableStateView(String type, String id, long revision, String storedAt, JsonNode state) {}
+
+    /**
+     * @param next the offset to go on from
+     * @param more whether the log had not been read to its end
+     */
+    record EventPage(List<EventRow> events, String next, boolean more) {}
+
+    EntityEndpoints(Node node, List<EntityType<?>> types) {
+        this.node = node;
+        this.types = types;
+    }
+
+    Record inspectEntity(WebRequest request) {
+        String name = QueryParameters.requireEntityType(request, types).name();
+        String id = QueryParameters.requireString(request, "id");
+        int count = QueryParameters.intOrDefault(request, "events", DEFAULT_EVENT_COUNT, MAX_EVENT_COUNT);
+        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        if (!type.isPersistent()) {
+            throw new IllegalArgumentException(name + " stores nothing: its entities keep their state in memory only");
+        }
+        Optional<? extends Record> found = withStoreReader(store -> type.isEventSourced()
+                ? readEventSourcedState(store, name, id, count)
+                : readDurableState(store, name, id));
+        return found.orElseThrow(
+                () -> new AdminRequestException(404, "nothing is stored for " + name + " [" + id + "]"));
+    }
+
+    private Optional<DurableStateView> readDurableState(StoreReader store, String name, String id) {
+        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        return store.readState(type.persistenceIdOf(id))
+                .map(stored -> new DurableStateView(
+                        name,
+                        id,
+                        stored.revision(),
+                        stored.storedAt().toString(),
+                        type.inspectState(stored.value()).json()));
+    }
+
+    private Optional<EventSourcedView> readEventSourcedState(StoreReader store, String name, String id, int count) {
+        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        String persistenceId = type.persistenceIdOf(id);
+        StoredEntityInspector.RebuiltState rebuiltState =
+                type.rebuildState(id, store::readNewestSnapshot, (from, into) -> {
+                    long highest = store.readHighestSequenceNr(persistenceId);
+                    store.replay(persistenceId, from, highest, into);
+                    return highest;
+                });
+        if (rebuiltState.isEmpty()) {
+            return Optional.empty();
+        }
+        long lastSequenceNr =
+                rebuiltState.state() == null ? store.readHighestSequenceNr(persistenceId) : rebuiltState.sequenceNr();
+        List<EventRow> events = count == 0 ? List.of() : readLastEvents(store, type, id, lastSequenceNr, count);
+        return Optional.of(
+                new EventSourcedView(name, id, lastSequenceNr, rebuiltState.state(), rebuiltState.fault(), events));
+    }
+
+    private List<EventRow> readLastEvents(
+            StoreReader store, StoredEntityInspector type, String id, long lastSequenceNr, int count) {
+        long lookback = 2L * count;
+        while (true) {
+            RecentEventBuffer found = new RecentEventBuffer(type, id, count);
+            store.replay(
+                    type.persistenceIdOf(id), Math.max(1, lastSequenceNr - lookback + 1), lastSequenceNr, found::add);
+            if (found.isFull || lookback >= Math.min(lastSequenceNr, MAX_LOOKBACK)) {
+                return List.copyOf(found.events);
+            }
+            lookback = Math.min(8 * lookback, MAX_LOOKBACK);
+        }
+    }
+
+    /** Keeps the last of the events that it is given. */
+    private static final class RecentEventBuffer {
+        private final StoredEntityInspector type;
+        private final String id;
+        private final int count;
+        private final Deque<EventRow> events = new ArrayDeque<>();
+        private final Deque<Integer> sizes = new ArrayDeque<>();
+        private long bytes;
+        private boolean isFull;
+
+        RecentEventBuffer(StoredEntityInspector type, String id, int count) {
+            this.type = type;
+            this.id = id;
+            this.count = count;
+        }
+
+        void add(PersistentRepr stored) {
+            type.inspectEvent(stored.payload()).ifPresent(jsonValue -> {
+                String storedAt = Instant.ofEpochMilli(stored.timestamp()).toString();
+                events.addLast(new EventRow(id, stored.sequenceNr(), storedAt, jsonValue.name(), jsonValue.json()));
+                sizes.addLast(jsonValue.bytes());
+                bytes += jsonValue.bytes();
+                isFull |= events.size() >= count || bytes > MAX_RESPONSE_BYTES;
+                while (events.size() > count || bytes - sizes.getFirst() > MAX_RESPONSE_BYTES) {
+                    events.removeFirst();
+                    bytes -= sizes.removeFirst();
+                }
+            });
+        }
+    }
+
+    EventPage listEvents(WebRequest request) {
+        String name = QueryParameters.requireEntityType(request, types).name();
+        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        if (!type.isEventSourced()) {
+            throw new IllegalArgumentException(name + " stores no events");
+        }
+        Instant since = Instant.now()
+                .minusSeconds(
+                        QueryParameters.intOrDefault(request, "seconds", DEFAULT_SINCE_SECONDS, MAX_SINCE_SECONDS));
+        Optional<EventOffset> after = request.query("after").map(EventOffset::new);
+        return toEventPage(
+                type, withStoreReader(store -> store.readEvents(name, after.orElseGet(() -> store.offsetAt(since)))));
+    }
+
+    private static EventPage toEventPage(StoredEntityInspector type, StoreReader.EventPage eventPage) {
+        List<EventRow> events = new ArrayList<>();
+        long bytes = 0;
+        for (EntityEvent<Object> stored : eventPage.events()) {
+            StoredEntityInspector.JsonValue jsonValue =
+                    stored.isGap() ? null : type.inspectEvent(stored.event()).orElse(null);
+            String storedAt = stored.storedAt().toString();
+            if (jsonValue != null) {
+                events.add(new EventRow(
+                        stored.entityId(), stored.sequenceNr(), storedAt, jsonValue.name(), jsonValue.json()));
+                bytes += jsonValue.bytes();
+            } else if (stored.isGap()) {
+                events.add(new EventRow(stored.entityId(), stored.sequenceNr(), storedAt, null, null));
+            }
+            if (bytes > MAX_RESPONSE_BYTES) {
+                return new EventPage(events, stored.offset().text(), true);
+            }
+        }
+        return new EventPage(events, eventPage.next().text(), eventPage.hasMore());
+    }
+
+    private <T> T withStoreReader(Function<StoreReader, T> task) {
+        if (!tryAcquireReadPermit()) {
+            throw new AdminRequestException(
+                    503, "this node is already reading the store for " + MAX_CONCURRENT_READS + " requests; try again");
+        }
+        try (StoreReader store = openReader()) {
+            return task.apply(store);
+        } catch (IllegalStateException failed) {
+            throw new AdminRequestException(503, String.valueOf(failed.getMessage()));
+        } finally {
+            readPermits.release();
+        }
+    }
+
+    private boolean tryAcquireReadPermit() {
+        try {
+            return readPermits.tryAcquire(READ_PERMIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private StoreReader openReader() {
+        return StoreReaders.open(node.system(), node.settings());
+    }
+}

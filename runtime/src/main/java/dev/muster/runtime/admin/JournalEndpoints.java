@@ -1,0 +1,116 @@
+package dev.muster.runtime.admin;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.typesafe.config.Config;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.JournalFiles;
+import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.persistence.sqlite.rescue.JournalBackup;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.join.JoinCheck;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** The size of the journal, and copies of it. Where they go is not the caller's to say: a token is no licence to write anywhere on the machine. */
+final class JournalEndpoints {
+    private static final Logger LOG = OneLineLogger.of(JournalEndpoints.class);
+
+    /** What a copy must leave free, as a full disk stops the journal. */
+    private static final long MIN_FREE_BYTES = 256 << 20;
+
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
+            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
+
+    private final Node node;
+    private final AtomicBoolean isBackupRunning = new AtomicBoolean();
+
+    /**
+     * @param place the file, or the keyspace
+     * @param bytes of the file and its log; Cassandra does not tell it
+     * @param faults why the store takes no writes
+     */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record JournalSize(
+            String store,
+            String place,
+            @Nullable Long bytes,
+            @Nullable Long freeBytes,
+            List<String> faults) {}
+
+    record BackupResult(String member, String file, long bytes, String contents) {}
+
+    JournalEndpoints(Node node) {
+        this.node = node;
+    }
+
+    JournalSize readSize() {
+        Config config = node.system().settings().config();
+        if (config.getString(JoinCheck.JOURNAL_KEY).isEmpty()) {
+            throw new AdminRequestException(404, "this node has no journal, because no entity stores anything");
+        }
+        List<String> faults = StoreHealth.of(node.system()).faults().stream()
+                .map(StoreFault::sentence)
+                .toList();
+        if (node.settings().storage().store() != NodeSettings.Storage.Store.SQLITE) {
+            return new JournalSize(
+                    "cassandra", config.getString("muster.persistence.cassandra.keyspace"), null, null, faults);
+        }
+        Path file = journalFile();
+        return new JournalSize(
+                "sqlite",
+                file.toString(),
+                JournalFiles.totalBytes(file),
+                file.toFile().getUsableSpace(),
+                faults);
+    }
+
+    /** Blocks until the copy is made and checked. */
+    BackupResult createBackup() {
+        Long bytes = readSize().bytes();
+        if (bytes == null) {
+            throw new AdminRequestException(
+                    409, "the journal is in Cassandra, which is backed up with nodetool snapshot");
+        }
+        if (!isBackupRunning.compareAndSet(false, true)) {
+            throw new AdminRequestException(409, "this node is already making a backup");
+        }
+        try {
+            return copyJournalTo(journalFile().resolveSibling("backups"), bytes);
+        } catch (IOException | IllegalArgumentException failed) {
+            throw new AdminRequestException(
+                    409, "no backup was made: " + (failed instanceof IOException ? failed : failed.getMessage()));
+        } finally {
+            isBackupRunning.set(false);
+        }
+    }
+
+    private BackupResult copyJournalTo(Path directory, long bytes) throws IOException {
+        SqliteFile.createFolder(directory);
+        long free = directory.toFile().getUsableSpace();
+        if (free < bytes + MIN_FREE_BYTES) {
+            throw new AdminRequestException(
+                    409,
+                    "no backup was made: it needs " + bytes + " bytes and " + (MIN_FREE_BYTES >> 20)
+                            + " MiB to spare, but [" + directory + "] has only " + free + " bytes free");
+        }
+        Path copy = directory.resolve("journal-" + TIMESTAMP_FORMAT.format(Instant.now()) + ".db");
+        String contents = JournalBackup.createFromRunningNode(journalFile(), copy);
+        LOG.info("Backed up the journal to [{}] at an operator's request", copy);
+        return new BackupResult(node.self().node().address(), copy.toString(), Files.size(copy), contents);
+    }
+
+    private Path journalFile() {
+        return node.settings().storage().data().resolve(JournalFiles.NAME).toAbsolutePath();
+    }
+}

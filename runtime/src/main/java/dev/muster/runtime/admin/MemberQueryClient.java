@@ -1,0 +1,111 @@
+package dev.muster.runtime.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.MembershipView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.pekko.actor.ActorSelection;
+import org.apache.pekko.actor.RootActorPath;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.pattern.Patterns;
+
+/** Asks the {@link AdminActor} of members at once, and says who has not answered. Members that do not announce one are sent nothing. Thread safe. */
+final class MemberQueryClient {
+    /** For all members together. */
+    static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Why a member is missing with which nothing need be wrong. */
+    static final String EARLIER_RELEASE_REASON = "runs an earlier release of Muster, and was not asked";
+
+    private final ActorSystem<?> system;
+
+    /** A member whose rows are lacking; the reason goes on from its address. */
+    record MissingMember(String member, String reason) {}
+
+    /**
+     * What members have said.
+     *
+     * @param rows each with the {@code member} that it is from
+     * @param omitted how many more there are
+     */
+    record QueryResult(List<JsonNode> rows, List<MissingMember> missing, int omitted) {
+        QueryResult sorted(Comparator<JsonNode> order) {
+            return new QueryResult(rows.stream().sorted(order).toList(), missing, omitted);
+        }
+    }
+
+    MemberQueryClient(ActorSystem<?> system) {
+        this.system = system;
+    }
+
+    /** Asks all members, and this node also before it is one. Blocks. */
+    QueryResult queryAll(ObjectNode query) {
+        return queryMatching(node -> true, query);
+    }
+
+    /** Asks some. Blocks. */
+    QueryResult queryMatching(Predicate<NodeId> filter, ObjectNode query) {
+        SortedMap<NodeId, CompletableFuture<JsonNode>> replies = new TreeMap<>();
+        knownMembers().forEach((node, member) -> {
+            if (filter.test(node)) {
+                replies.put(node, queryMember(member, query.deepCopy().put("uid", AdminViews.formatUid(node))));
+            }
+        });
+        List<JsonNode> rows = new ArrayList<>();
+        List<MissingMember> missing = new ArrayList<>();
+        int omitted = 0;
+        for (NodeId node : replies.keySet()) {
+            JsonNode reply = replies.get(node).join();
+            if (reply.has("problem")) {
+                missing.add(
+                        new MissingMember(node.address(), reply.path("problem").asText()));
+            }
+            for (JsonNode row : reply.path("rows")) {
+                rows.add(AdminJson.newObject().put("member", node.address()).setAll((ObjectNode) row));
+            }
+            omitted += reply.path("omitted").asInt();
+        }
+        return new QueryResult(rows, missing, omitted);
+    }
+
+    private SortedMap<NodeId, Member> knownMembers() {
+        Cluster cluster = Cluster.get(system);
+        SortedMap<NodeId, Member> members = new TreeMap<>();
+        members.put(MembershipView.toNodeId(cluster.selfUniqueAddress()), cluster.selfMember());
+        cluster.state()
+                .getMembers()
+                .forEach(member -> members.put(MembershipView.toNodeId(member.uniqueAddress()), member));
+        return members;
+    }
+
+    private CompletableFuture<JsonNode> queryMember(Member member, ObjectNode query) {
+        if (!member.hasRole(AdminRoutes.ROLE)) {
+            return CompletableFuture.completedFuture(problemReply(EARLIER_RELEASE_REASON));
+        }
+        ActorSelection actor = system.classicSystem()
+                .actorSelection(RootActorPath.apply(member.address(), "/")
+                        .child("system")
+                        .child(AdminActor.NAME));
+        return Patterns.ask(actor, AdminJson.toBytes(query), QUERY_TIMEOUT)
+                .toCompletableFuture()
+                .thenApply(reply -> AdminJson.parse((byte[]) reply))
+                .orTimeout(
+                        QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) // that of the ask ends with the actor system
+                .exceptionally(failure -> problemReply("did not answer within " + QUERY_TIMEOUT.toSeconds() + " s"));
+    }
+
+    private static JsonNode problemReply(String reason) {
+        return AdminJson.newObject().put("problem", reason);
+    }
+}

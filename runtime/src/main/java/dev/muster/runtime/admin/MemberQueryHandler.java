@@ -1,0 +1,170 @@
+package dev.muster.runtime.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.membership.NodeLease;
+import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.DecisionHistory;
+import dev.muster.membership.wire.Unicode;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.coordination.OpenClaim;
+import dev.muster.runtime.health.Readiness;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.Sharding;
+import dev.muster.sharding.Workflow;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+
+/** What this member says of itself when any member asks. The names of questions, their arguments and the components of rows are part of the wire. */
+final class MemberQueryHandler {
+    /** So many characters of why a workflow is stuck are told, so that many fit an answer. */
+    private static final int MAX_REASON_LENGTH = 500;
+
+    private final Node node;
+    private final Sharding sharding;
+    private final NodeLease lease;
+    private final List<EntityType<?>> types;
+    private final String version;
+
+    /** Guarded by itself. */
+    private final Deque<TimedDecisionRow> decisions = new ArrayDeque<>();
+
+    record StatusRow(
+            String version,
+            String status,
+            boolean ready,
+            List<Readiness.Fault> failing,
+            long upSeconds,
+            long leaseMillis,
+            int shards,
+            long entities) {}
+
+    record HotEntityRow(String type, String id, double perSecond, double uncertainty) {}
+
+    record StuckWorkflowRow(String type, String id, String step, String since, String reason) {}
+
+    record TimedDecisionRow(String at, String ground, List<String> victims, String strategy, String sentence) {}
+
+    MemberQueryHandler(Node node, Sharding sharding, NodeLease lease, List<EntityType<?>> types, String version) {
+        this.node = node;
+        this.sharding = sharding;
+        this.lease = lease;
+        this.types = types;
+        this.version = version;
+    }
+
+    /** Keeps a decision with the time that it lacks. */
+    void recordDecision(Decision decision) {
+        AdminViews.DecisionRow row = AdminViews.toDecisionRow(decision);
+        String now = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
+        synchronized (decisions) {
+            decisions.addFirst(new TimedDecisionRow(now, row.ground(), row.victims(), row.strategy(), row.sentence()));
+            if (decisions.size() > DecisionHistory.CAPACITY) {
+                decisions.removeLast();
+            }
+        }
+    }
+
+    /** The rows for a question, those that matter most first. */
+    List<? extends Record> handle(JsonNode query) {
+        if (!query.path("uid").asText().equals(AdminViews.formatUid(node.self().node()))) {
+            throw new AdminRequestException(409, "has stopped, and another process runs at its address");
+        }
+        List<EntityType<?>> selectedTypes = types.stream()
+                .filter(type -> !query.has("type")
+                        || type.name().equals(query.path("type").asText()))
+                .toList();
+        return switch (query.path("ask").asText()) {
+            case "status" -> List.of(buildStatusRow());
+            case "types" ->
+                selectedTypes.stream()
+                        .map(type -> AdminViews.typeTotals(sharding, type))
+                        .toList();
+            case "shards" -> listShards(selectedTypes, query);
+            case "hot" -> listHotEntities(selectedTypes, query.path("limit").asInt());
+            case "stuck" -> listStuckWorkflows(selectedTypes);
+            case "locks" -> listLockClaims();
+            case "decisions" -> listDecisions();
+            case "log" ->
+                List.of(LogLevels.setLevel(
+                        query.path("logger").asText(), query.path("level").asText()));
+            case "drain" -> List.of(NodeDrain.of(node.system()).start(node));
+            default ->
+                throw new AdminRequestException(409, "runs a release of Muster that does not support this command");
+        };
+    }
+
+    private StatusRow buildStatusRow() {
+        List<Readiness.Fault> failing = node.readiness().faults();
+        return new StatusRow(
+                version,
+                AdminViews.lowerCaseName(node.self().status()),
+                failing.isEmpty(),
+                failing,
+                node.system().uptime(),
+                lease.left().toMillis(),
+                sharding.localShards().values().stream()
+                        .mapToInt(Integer::intValue)
+                        .sum(),
+                sharding.counters().entities());
+    }
+
+    private List<AdminViews.ShardRow> listShards(List<EntityType<?>> selectedTypes, JsonNode query) {
+        return selectedTypes.stream()
+                .flatMap(type -> AdminViews.hostedShardRows(sharding, type).stream())
+                .filter(row -> row.shard() == query.path("shard").asInt(row.shard()))
+                .toList();
+    }
+
+    private List<HotEntityRow> listHotEntities(List<EntityType<?>> selectedTypes, int limit) {
+        return selectedTypes.stream()
+                .flatMap(type -> sharding.hot(type.type()).stream()
+                        .map(hot -> new HotEntityRow(type.name(), hot.id(), hot.perSecond(), hot.uncertainty())))
+                .sorted(Comparator.comparingDouble(HotEntityRow::perSecond).reversed())
+                .limit(limit)
+                .toList();
+    }
+
+    @SuppressWarnings("unchecked") // the class is one of workflows, whatever their plan
+    private List<StuckWorkflowRow> listStuckWorkflows(List<EntityType<?>> selectedTypes) {
+        List<StuckWorkflowRow> rows = new ArrayList<>();
+        for (EntityType<?> type : selectedTypes) {
+            Class<?> entity = type.type();
+            if (Workflow.class.isAssignableFrom(entity)) {
+                sharding.stuck((Class<? extends Workflow<?, ?>>) entity)
+                        .forEach((id, status) -> rows.add(new StuckWorkflowRow(
+                                type.name(),
+                                id,
+                                status.step(),
+                                status.since().toString(),
+                                abbreviateReason(status.reason()))));
+            }
+        }
+        return rows;
+    }
+
+    private static String abbreviateReason(String reason) {
+        return Unicode.abbreviate(reason, MAX_REASON_LENGTH);
+    }
+
+    private List<OpenClaim> listLockClaims() {
+        try {
+            return OpenClaim.listAll(node.locks()).stream()
+                    .sorted(Comparator.comparing((OpenClaim claim) -> claim.token() == null)
+                            .thenComparing(OpenClaim::name))
+                    .toList();
+        } catch (IllegalStateException coordinationDisabled) {
+            return List.of();
+        }
+    }
+
+    private List<TimedDecisionRow> listDecisions() {
+        synchronized (decisions) {
+            return List.copyOf(decisions);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package dev.muster.runtime.config;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.address.HostName;
+import dev.muster.persistence.cassandra.DriverVariables;
+import dev.muster.runtime.NodeSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Finds what was set and does nothing, or not what it seems to do: a sentence each, as the node starts all the same. */
+public final class ConfigWarnings {
+    /** Settings of Pekko that a node sets itself, and ours in their place. */
+    private static final SortedMap<String, String> MUSTER_KEY_BY_PEKKO_KEY = new TreeMap<>(Map.of(
+            "pekko.remote.artery.canonical.hostname", "muster.host",
+            "pekko.remote.artery.canonical.port", "muster.port",
+            "pekko.remote.artery.bind.hostname", "muster.bind-host",
+            "pekko.remote.artery.bind.port", "muster.bind-port",
+            "pekko.remote.artery.transport", "muster.tls",
+            "pekko.cluster.seed-nodes", "muster.seeds",
+            "pekko.cluster.roles", "muster.roles",
+            "pekko.cluster.downing-provider-class", "muster.downing.strategy",
+            "pekko.persistence.journal.plugin", "muster.store",
+            "pekko.persistence.snapshot-store.plugin", "muster.store"));
+
+    /** System properties that the launcher, the test kit and the like read, and no node. */
+    private static final Pattern TOOL_PROPERTIES =
+            Pattern.compile("muster\\.((demo|test|testkit|bench|simulation)\\..*|cassandra\\.jars)");
+
+    private ConfigWarnings() {}
+
+    /** Looks through what a node starts with. */
+    public static List<String> forSettings(NodeSettings settings) {
+        List<String> warnings = new ArrayList<>();
+        NodeSettings.Discovery discovery = settings.network().discovery();
+        if (!discovery.dnsName().isBlank() && discovery.method() != NodeSettings.Discovery.Method.DNS) {
+            warnings.add(unusedDiscoverySettingWarning("dns-name", discovery.dnsName(), "dns"));
+        }
+        if (!discovery.file().isBlank() && discovery.method() != NodeSettings.Discovery.Method.FILE) {
+            warnings.add(unusedDiscoverySettingWarning("file", discovery.file(), "file"));
+        }
+        List<String> unmatched = settings.web().names().stream()
+                .filter(name -> name.contains("*")
+                        || (name.contains(":") && !HostName.of(name).isIpLiteral()))
+                .toList();
+        if (!unmatched.isEmpty()) {
+            warnings.add("No request can match the entries " + unmatched
+                    + " of muster.web-names; use complete host names, without a port and without *");
+        }
+        if (HostName.of(settings.network().address().host()).isWildcard()) {
+            warnings.add(
+                    "The setting muster.host is " + settings.network().address().host()
+                            + ", a wildcard address that nodes on other machines cannot reach; set muster.host to this "
+                            + "machine's name or address, and muster.bind-host to 0.0.0.0 to listen on all interfaces");
+        }
+        return warnings;
+    }
+
+    /** Looks for variables that only seem to be {@code known} ones: names in lower case, with other separators, or with an invisible character. */
+    static List<String> forMisspelledVariables(Map<String, String> environment, Set<String> known) {
+        Map<String, String> knownByLetters = new TreeMap<>();
+        known.forEach(name -> knownByLetters.put(DriverVariables.normalizeName(name), name));
+        List<String> warnings = new ArrayList<>();
+        for (String name : environment.keySet()) {
+            String intendedName = knownByLetters.get(DriverVariables.normalizeName(name));
+            if (intendedName != null && !intendedName.equals(name)) {
+                warnings.add("The environment variable " + SettingParser.trimAndUnquote(name)
+                        + " has no effect: its name must be " + intendedName
+                        + ", in upper case and without extra characters");
+            }
+        }
+        return warnings;
+    }
+
+    /** Looks among the outermost keys of a configuration for those that only seem to be ours. */
+    public static List<String> forMisspelledRootKeys(Set<String> rootKeys) {
+        return rootKeys.stream()
+                .filter(key -> !key.equals("muster")
+                        && (key.equalsIgnoreCase("muster")
+                                || key.toUpperCase(Locale.ROOT).startsWith("MUSTER_")))
+                .sorted()
+                .map(key -> "The setting " + SettingParser.trimAndUnquote(key)
+                        + " has no effect in application.conf or as a system property: keys there are written "
+                        + "in lower case with dots, such as muster.port")
+                .toList();
+    }
+
+    /**
+     * Looks among the names of system properties for those below {@code muster} that are no settings. They cannot stop the start, as an application
+     * may have such properties of its own.
+     *
+     * @param builderKeys the keys that the builder sets; Spring Boot gives it those of properties that are spelt in its way
+     */
+    public static List<String> forUnknownSystemProperties(Set<String> properties, Set<String> builderKeys) {
+        List<String> musterProperties = properties.stream()
+                .filter(name -> name.startsWith("muster.")
+                        && !TOOL_PROPERTIES.matcher(name).matches())
+                .sorted()
+                .toList();
+        Set<String> known = musterProperties.isEmpty() ? Set.of() : SettingsReader.knownKeys();
+        return musterProperties.stream()
+                .filter(name -> !known.contains(name))
+                .filter(name -> builderKeys.stream()
+                        .noneMatch(key ->
+                                known.contains(key) && lettersAndDots(key).equals(lettersAndDots(name))))
+                .map(name -> "The system property " + SettingParser.trimAndUnquote(name)
+                        + " matches no Muster setting; did you mean " + NameSuggester.closestMatch(name, known) + "?")
+                .toList();
+    }
+
+    private static String lettersAndDots(String key) {
+        return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z.]", "");
+    }
+
+    /** Looks for settings of Pekko that say something else than what the node runs with. */
+    public static List<String> forOverriddenPekkoSettings(Config application, Config effective) {
+        Config configured = application.resolveWith(effective); // a file may refer to what stands elsewhere
+        return MUSTER_KEY_BY_PEKKO_KEY.entrySet().stream()
+                .filter(entry -> configured.hasPath(entry.getKey())
+                        && !valueAsString(configured, entry.getKey()).equals(valueAsString(effective, entry.getKey())))
+                .map(entry -> "The setting " + entry.getKey() + " has no effect, because the node overrides it; set "
+                        + entry.getValue())
+                .toList();
+    }
+
+    private static String valueAsString(Config config, String key) {
+        return String.valueOf(config.getValue(key).unwrapped());
+    }
+
+    private static String unusedDiscoverySettingWarning(String key, String value, String method) {
+        return "The setting muster.discovery." + key + " has no effect, because muster.discovery.method is not "
+                + method + "; set that too, or remove " + value;
+    }
+}

@@ -1,0 +1,130 @@
+package dev.muster.runtime.console;
+
+import dev.muster.membership.MembershipHealth;
+import dev.muster.membership.NodeLease;
+import dev.muster.membership.downing.Decision;
+import dev.muster.persistence.JournalMetrics;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.admin.AdminViews;
+import dev.muster.runtime.health.Readiness;
+import dev.muster.sharding.ShardingCounters;
+import dev.muster.sharding.observation.AskLatencies;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * This node and the members that it sees.
+ *
+ * @param at when this was seen, in milliseconds since 1970
+ * @param tickMillis the same by a clock that never goes back, and that means something only within one {@code run}
+ * @param run tells this process from others at the same address
+ * @param faults what {@code /ready} tells everybody
+ * @param latencies of the asks from this node, by entity type; here, as they are timed only while somebody asks often
+ * @param members at most {@value #MAX_MEMBERS}, those that are not well first
+ * @param decisions the last {@value #MAX_DECISIONS}, the oldest first
+ */
+record ClusterSection(
+        long at,
+        long tickMillis,
+        String run,
+        String name,
+        Self self,
+        List<Readiness.Fault> faults,
+        Totals totals,
+        SortedMap<String, AskLatency> latencies,
+        List<AdminViews.MemberRow> members,
+        List<String> decisions,
+        RecentEvents timeline)
+        implements ConsoleSection {
+    static final int MAX_MEMBERS = 50;
+    static final int MAX_DECISIONS = 10;
+
+    /** How this node is. */
+    record Self(String address, boolean hasLease, int localHealth, boolean isolated) {}
+
+    /** What there is now; {@code writes} and {@code errors} since the start. */
+    record Totals(int members, long reachable, long entities, long held, long writes, long errors) {}
+
+    record AskLatency(double medianMillis, double p99Millis) {}
+
+    static ClusterSection capture(Node node, NodeLease lease, ShardingCounters counters) {
+        List<AdminViews.MemberRow> members = AdminViews.memberRows(node.membership());
+        MembershipHealth health = node.membership().health();
+        List<Decision> decisions = node.membership().decisions();
+        return new ClusterSection(
+                System.currentTimeMillis(),
+                System.nanoTime() / 1_000_000,
+                node.self().node().toString(),
+                node.settings().clusterName(),
+                new Self(node.self().node().address(), lease.isValid(), health.localHealth(), health.isIsolated()),
+                node.readiness().faults(),
+                computeTotals(members, counters, JournalMetrics.of(node.system())),
+                askLatenciesByType(node),
+                selectMembersToShow(members),
+                decisions.stream()
+                        .skip(Math.max(0, decisions.size() - MAX_DECISIONS))
+                        .map(decision -> AdminViews.toDecisionRow(decision).sentence())
+                        .toList(),
+                RecentEvents.of(node.timeline().since(0)));
+    }
+
+    private static SortedMap<String, AskLatency> askLatenciesByType(Node node) {
+        SortedMap<String, AskLatency> latencies = new TreeMap<>();
+        AskLatencies.of(node.system())
+                .latenciesByType()
+                .forEach((type, asks) -> latencies.put(
+                        type,
+                        new AskLatency(asks.median().toNanos() / 1e6, asks.p99().toNanos() / 1e6)));
+        return latencies;
+    }
+
+    static List<AdminViews.MemberRow> selectMembersToShow(List<AdminViews.MemberRow> members) {
+        if (members.size() <= MAX_MEMBERS) {
+            return members;
+        }
+        return members.stream()
+                .sorted(Comparator.comparing(member -> !member.self() && isHealthy(member)))
+                .limit(MAX_MEMBERS)
+                .toList();
+    }
+
+    private static boolean isHealthy(AdminViews.MemberRow member) {
+        return member.reachable()
+                && member.status().equals("up")
+                && "alive".equals(member.liveness())
+                && "up".equals(member.link());
+    }
+
+    private static Totals computeTotals(
+            List<AdminViews.MemberRow> members, ShardingCounters counters, JournalMetrics journal) {
+        return new Totals(
+                members.size(),
+                members.stream().filter(AdminViews.MemberRow::reachable).count(),
+                counters.entities(),
+                counters.deliveries().held(),
+                journal.writtenEvents() + journal.writtenStates(),
+                counters.failures()
+                        + counters.failedWrites()
+                        + counters.overloads()
+                        + counters.deliveries().fenced()
+                        + counters.deliveries().expiredAsks());
+    }
+
+    @Override
+    public ConsoleSection withoutUserData() {
+        return new ClusterSection(
+                at,
+                tickMillis,
+                run,
+                name,
+                self,
+                faults,
+                totals,
+                latencies,
+                members,
+                decisions,
+                timeline.withoutUserData());
+    }
+}

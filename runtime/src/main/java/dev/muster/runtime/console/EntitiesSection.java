@@ -1,0 +1,80 @@
+package dev.muster.runtime.console;
+
+import dev.muster.runtime.admin.AdminViews;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.Sharding;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the entities of this node do.
+ *
+ * @param at when this was seen, in milliseconds since 1970
+ * @param perSecond the messages that all of them get
+ * @param rates of the {@value ShardsSection#MAX_TYPES} types that get most, by name
+ * @param hot the {@value #MAX_HOT} hottest
+ * @param handOffs the {@value #MAX_HAND_OFFS} that have lasted longest
+ * @param handingOff how many there are
+ */
+record EntitiesSection(
+        long at,
+        double perSecond,
+        List<AdminViews.TypeRow> rates,
+        List<HotEntityRow> hot,
+        List<AdminViews.ShardRow> handOffs,
+        int handingOff)
+        implements ConsoleSection {
+    static final int MAX_HOT = 8;
+    static final int MAX_HAND_OFFS = 8;
+
+    /** A single message that happens to be sampled counts as 0.4 a second. */
+    private static final double MIN_HOT_PER_SECOND = 1;
+
+    /** The id is null without the token. */
+    record HotEntityRow(String type, @Nullable String id, double perSecond) {}
+
+    static EntitiesSection capture(Sharding sharding, List<EntityType<?>> types) {
+        List<AdminViews.TypeRow> rates = new ArrayList<>();
+        List<HotEntityRow> hot = new ArrayList<>();
+        List<AdminViews.ShardRow> handOffs = new ArrayList<>();
+        for (EntityType<?> type : types) {
+            AdminViews.TypeRow totals = AdminViews.typeTotals(sharding, type);
+            rates.add(totals);
+            if (totals.perSecond() >= MIN_HOT_PER_SECOND) {
+                sharding.hot(type.type()).stream()
+                        .filter(entity -> entity.perSecond() - entity.uncertainty() >= MIN_HOT_PER_SECOND)
+                        .limit(MAX_HOT)
+                        .forEach(entity -> hot.add(new HotEntityRow(
+                                totals.type(), ConsoleSection.truncate(entity.id()), entity.perSecond())));
+            }
+            if (totals.handingOff() > 0) {
+                AdminViews.hostedShardRows(sharding, type).stream()
+                        .filter(shard -> shard.handingOffMillis() != null)
+                        .forEach(handOffs::add);
+            }
+        }
+        return new EntitiesSection(
+                System.currentTimeMillis(),
+                rates.stream().mapToDouble(AdminViews.TypeRow::perSecond).sum(),
+                topN(rates, Comparator.comparingDouble(AdminViews.TypeRow::perSecond), ShardsSection.MAX_TYPES).stream()
+                        .sorted(Comparator.comparing(AdminViews.TypeRow::type))
+                        .toList(),
+                topN(hot, Comparator.comparingDouble(HotEntityRow::perSecond), MAX_HOT),
+                topN(handOffs, Comparator.comparing(AdminViews.ShardRow::handingOffMillis), MAX_HAND_OFFS),
+                handOffs.size());
+    }
+
+    private static <T> List<T> topN(List<T> items, Comparator<T> order, int limit) {
+        return items.stream().sorted(order.reversed()).limit(limit).toList();
+    }
+
+    @Override
+    public ConsoleSection withoutUserData() {
+        List<HotEntityRow> withoutIds = hot.stream()
+                .map(entity -> new HotEntityRow(entity.type(), null, entity.perSecond()))
+                .toList();
+        return new EntitiesSection(at, perSecond, rates, withoutIds, handOffs, handingOff);
+    }
+}

@@ -1,0 +1,94 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+
+/** Calls a function for one event after the other. The share stores the offset. */
+final class SequentialTarget<V> implements ConsumerTarget<V> {
+    @FunctionalInterface
+    interface EventHandler<V> {
+        CompletionStage<?> handle(EventBatch<V> batch, EntityEvent<V> event);
+
+        /** See {@link ConsumerTarget#endRun}. */
+        default CompletionStage<?> endRun(String consumer) {
+            return CompletableFuture.completedFuture(null);
+        }
+    }
+
+    private final Executor executor;
+    private final EventHandler<V> eventHandler;
+
+    SequentialTarget(Executor executor, EventHandler<V> eventHandler) {
+        this.executor = executor;
+        this.eventHandler = eventHandler;
+    }
+
+    @Override
+    public CompletionStage<EventOffset> readStartOffset(ShareId shareId, EventOffset stored, BatchControl control) {
+        return CompletableFuture.completedFuture(stored);
+    }
+
+    @Override
+    public CompletionStage<?> storeInitialOffset(ShareId shareId, EventOffset first, BatchControl control) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletionStage<BatchOutcome> handleBatch(EventBatch<V> batch) {
+        CompletableFuture<BatchOutcome> outcome = new CompletableFuture<>();
+        scheduleFrom(batch, 0, outcome);
+        return outcome;
+    }
+
+    private void scheduleFrom(EventBatch<V> batch, int startIndex, CompletableFuture<BatchOutcome> outcome) {
+        try {
+            executor.execute(() -> handleEventsFrom(batch, startIndex, outcome));
+        } catch (RejectedExecutionException nodeStopped) {
+            outcome.complete(batch.toOutcome(startIndex, null));
+        }
+    }
+
+    /** Stays on this thread for as long as the stages are complete when the function returns. */
+    private void handleEventsFrom(EventBatch<V> batch, int startIndex, CompletableFuture<BatchOutcome> outcome) {
+        int handledCount = startIndex;
+        while (handledCount < batch.events().size() && !batch.control().shouldStop()) {
+            CompletableFuture<?> call = invokeHandler(batch, batch.events().get(handledCount));
+            if (!call.isDone() || call.isCompletedExceptionally()) {
+                int index = handledCount;
+                // Unlike whenComplete, handle does not wrap the failure, which would call its toString().
+                CompletionStage<?> unused = call.handle((done, failure) -> {
+                    if (failure != null) {
+                        return outcome.complete(batch.toOutcome(index, ConsumerFailures.unwrap(failure)));
+                    }
+                    scheduleFrom(batch, index + 1, outcome);
+                    return true;
+                });
+                return;
+            }
+            handledCount++;
+        }
+        outcome.complete(batch.toOutcome(handledCount, null));
+    }
+
+    private CompletableFuture<?> invokeHandler(EventBatch<V> batch, EntityEvent<V> event) {
+        BatchControl control = batch.control();
+        control.beginEvent(event);
+        try {
+            return control.makeAbortable(Objects.requireNonNull(
+                    control.callInterruptibly(() -> eventHandler.handle(batch, event)),
+                    "the function must return a CompletionStage, returned null"));
+        } catch (Throwable thrown) {
+            return CompletableFuture.failedFuture(thrown);
+        }
+    }
+
+    @Override
+    public CompletionStage<?> endRun(String consumer) {
+        return eventHandler.endRun(consumer);
+    }
+}

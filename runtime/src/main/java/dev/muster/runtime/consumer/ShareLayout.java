@@ -1,0 +1,48 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventLog;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.stream.javadsl.Source;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a consumer divides the slices of the event log among its shares. An offset is only meaningful for the slices that
+ * it was reached with, so every stored offset records its layout in a prefix. A release that only knows {@link #RANGES}
+ * refuses the other prefix instead of skipping events.
+ */
+enum ShareLayout {
+    /** Each share reads 64 adjacent slices. Consecutive ids fall into a few shares. */
+    RANGES(""),
+    /** Each share reads every 16th slice. */
+    STRIPES("striped:");
+
+    private final String prefix;
+
+    ShareLayout(String prefix) {
+        this.prefix = prefix;
+    }
+
+    /** Returns the layout of a stored offset, or null if the share has not started. */
+    static @Nullable ShareLayout fromStoredOffset(EventOffset stored) {
+        if (stored.equals(EventOffset.START)) {
+            return null;
+        }
+        return stored.text().startsWith(STRIPES.prefix) ? STRIPES : RANGES;
+    }
+
+    /** Converts an offset of the event log to its stored form. */
+    EventOffset toStoredOffset(EventOffset logOffset) {
+        return new EventOffset(prefix + logOffset.text());
+    }
+
+    Source<EntityEvent<Object>, NotUsed> readEvents(
+            EventLog eventLog, String entityType, int share, EventOffset stored) {
+        EventOffset after = new EventOffset(stored.text().substring(prefix.length()));
+        return this == STRIPES
+                ? eventLog.stripe(entityType, share, ShareId.SHARE_COUNT, after)
+                : eventLog.events(entityType, Slices.share(share, ShareId.SHARE_COUNT), after);
+    }
+}

@@ -1,0 +1,112 @@
+package dev.muster.runtime.join;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.TlsSettings;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Which stores a node goes by while their files change. New files are taken once they have been the same at two looks in a row, so that
+ * nobody is warned of a copy that is under way. What cannot be used is refused with one warning. One thread at a time looks; any may ask for
+ * the stores.
+ */
+final class CertificateReloader {
+    private static final Logger LOG = OneLineLogger.of(NodeCertificates.class);
+    /** For those who look at their logs once a week. */
+    private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
+
+    private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
+
+    private final TlsSettings tls;
+    private volatile TlsStores stores;
+    private TlsStores.FileSnapshot lastContents;
+    private boolean isEvaluated = true;
+    /** Refused only because its time has not come, as when the authority's clock is ahead. */
+    private @Nullable TlsStores notYetValid;
+
+    private Instant nextWarning = Instant.MIN;
+
+    /**
+     * Begins with what the files have now.
+     *
+     * @throws StartFailure if they cannot be opened
+     */
+    CertificateReloader(TlsSettings tls) {
+        this.tls = tls;
+        this.lastContents = TlsStores.FileSnapshot.readConsistently(tls);
+        this.stores = new TlsStores(lastContents, tls.password().get());
+    }
+
+    /** What new connections are made with. */
+    TlsStores stores() {
+        return stores;
+    }
+
+    /** Reads the files, and warns if the certificate in use is near its end. */
+    synchronized void poll(Instant now) {
+        TlsStores.FileSnapshot fileSnapshot = TlsStores.FileSnapshot.readConsistently(tls);
+        if (!fileSnapshot.equals(lastContents)) {
+            lastContents = fileSnapshot;
+            isEvaluated = fileSnapshot.equals(stores.fileSnapshot());
+            notYetValid = null;
+        } else if (!isEvaluated || (notYetValid != null && hasValidityStarted(notYetValid, now))) {
+            isEvaluated = true;
+            notYetValid = null;
+            tryReload(now);
+        }
+        warnIfExpiring(now);
+    }
+
+    private void tryReload(Instant now) {
+        try {
+            TlsStores candidate = new TlsStores(lastContents, tls.password().get());
+            notYetValid = hasValidityStarted(candidate, now) ? null : candidate;
+            candidate.requireUsable(now);
+            switchTo(candidate, now);
+        } catch (RuntimeException e) { // of any kind, or there would be no next look
+            LOG.warn("Keeping the previous TLS stores, because the new ones cannot be used: {}", e.getMessage());
+        }
+    }
+
+    private void switchTo(TlsStores candidate, Instant now) {
+        TlsStores previous = stores;
+        stores = candidate;
+        if (!candidate.certificate().equals(previous.certificate())) {
+            nextWarning = Instant.MIN;
+        }
+        LOG.info(
+                "Reloaded the TLS stores; new connections use the certificate [{}], serial number "
+                        + "[{}], which expires at [{}]",
+                candidate.certificate().getSubjectX500Principal(),
+                candidate.certificate().getSerialNumber().toString(16),
+                candidate.expiry());
+        if (now.isBefore(previous.expiry())
+                && candidate.findHandshakeFailure(previous).isPresent()) {
+            LOG.warn("The new and the previous TLS stores do not trust each other, so this node cannot open "
+                    + "new connections to nodes that still have the previous ones; install the new stores on "
+                    + "all nodes now");
+        }
+    }
+
+    private void warnIfExpiring(Instant now) {
+        Instant expiry = stores.expiry();
+        if (now.isBefore(nextWarning) || now.plus(EXPIRY_WARNING_PERIOD).isBefore(expiry)) {
+            return;
+        }
+        Instant tomorrow = now.plus(WARNING_INTERVAL);
+        boolean isExpired = !now.isBefore(expiry);
+        nextWarning = isExpired || tomorrow.isBefore(expiry) ? tomorrow : expiry;
+        LOG.warn(
+                "The certificate in [{}] {} at [{}], after which other nodes reject this node; " + "replace the file",
+                stores.certificateFile(),
+                isExpired ? "expired" : "expires",
+                expiry);
+    }
+
+    private static boolean hasValidityStarted(TlsStores stores, Instant now) {
+        return !now.isBefore(stores.certificate().getNotBefore().toInstant());
+    }
+}

@@ -1,0 +1,197 @@
+package dev.muster.runtime.join;
+
+import dev.muster.membership.ClusterFormation;
+import dev.muster.membership.ContactPoint;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.Witness;
+import dev.muster.membership.address.AddressLine;
+import dev.muster.membership.formation.ContactSource;
+import dev.muster.membership.formation.FormationSettings;
+import dev.muster.persistence.cassandra.CassandraStore;
+import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.StartFailure;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Brings a node into its cluster and waits until the node is up. Which cluster that is, {@link ClusterFormation} decides;
+ * here contact points are asked who they are, which gives the exact reason when a node does not fit.
+ */
+public final class ClusterJoiner {
+    private static final long POLL_INTERVAL_MILLIS = 50;
+    private static final Executor RETRY_EXECUTOR =
+            CompletableFuture.delayedExecutor(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+
+    private final ActorSystem<?> system;
+    private final NodeSettings settings;
+    private final JoinHandshake handshake;
+    private final boolean hasJournal;
+    private volatile boolean isFinished;
+
+    /** Makes the node answer {@code hello} from now on, whoever asks. */
+    public ClusterJoiner(
+            ActorSystem<?> system, NodeSettings settings, Hello.Response hello, SharedJournalVerifier journalVerifier) {
+        this.system = system;
+        this.settings = settings;
+        this.hasJournal = !hello.journalIdentity().equals(Hello.JournalIdentity.NONE);
+        this.handshake = new JoinHandshake(system.classicSystem(), hello, journalVerifier);
+    }
+
+    /**
+     * Joins or forms a cluster and waits for the node to be up, until {@code deadline} at most.
+     *
+     * @param self this node
+     * @param up completes when this node is up
+     * @throws StartFailure if a contact point does not fit, none answers, or there is no cluster in time
+     * @throws JoinDeadline.ClusterDissolvedException if the cluster that this node was to form or join was given up
+     */
+    public void join(NodeId self, CompletionStage<?> up, JoinDeadline deadline) {
+        deadline.startIfNotStarted();
+        ClusterFormation formation = startFormation(formationSettings(settings, self.contactPoint()));
+        CountDownLatch upAndConfirmed = new CountDownLatch(2);
+        up.thenRun(upAndConfirmed::countDown);
+        formation.confirmed().thenRun(upAndConfirmed::countDown);
+        CompletableFuture<String> dissolved = formation.dissolved().toCompletableFuture();
+        CompletionStage<Void> pendingHandshakes = CompletableFuture.completedFuture(null);
+        try {
+            while (!upAndConfirmed.await(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                handshake.incompatibility().ifPresent(failure -> {
+                    throw failure;
+                });
+                if (dissolved.isDone()) {
+                    throw new JoinDeadline.ClusterDissolvedException(dissolved.join());
+                }
+                if (wasRejectedByCluster()) {
+                    throw new StartFailure("the cluster at " + formatAddresses(withoutSelf(formation.contacts(), self))
+                            + " refused this node, because they differ in a setting that must be the same on "
+                            + "all members; a member's log names it after \"Found incompatible settings\": "
+                            + "most often muster.profile, or a key under muster.downing");
+                }
+                if (deadline.isExpired()) {
+                    throw new StartFailure(describeTimeout(withoutSelf(formation.contacts(), self), formation));
+                }
+                if (pendingHandshakes.toCompletableFuture().isDone()) {
+                    pendingHandshakes = sendHellos(withoutSelf(formation.contacts(), self));
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartFailure("the start was interrupted while the node waited to be up", e);
+        } finally {
+            isFinished = true;
+        }
+    }
+
+    /** By members of an earlier release, which do not say more when they are asked. */
+    private boolean wasRejectedByCluster() {
+        return CoordinatedShutdown.get(system)
+                .getShutdownReason()
+                .filter(CoordinatedShutdown.incompatibleConfigurationDetectedReason()::equals)
+                .isPresent();
+    }
+
+    /** Nodes that share a store have it keep the record of their cluster. */
+    private ClusterFormation startFormation(FormationSettings formation) {
+        if (!hasJournal) {
+            return ClusterFormation.start(system, formation, this::awaitCompatibleMembers);
+        }
+        Witness witness = switch (settings.storage().store()) {
+            case SQLITE -> SqliteFile.witness(system.classicSystem(), settings.clusterName());
+            case CASSANDRA -> CassandraStore.witness(system.classicSystem(), settings.clusterName());
+        };
+        return ClusterFormation.start(system, formation, this::awaitCompatibleMembers, witness);
+    }
+
+    private CompletionStage<Void> sendHellos(Collection<ContactPoint> contacts) {
+        return CompletableFuture.allOf(contacts.stream()
+                .map(contact -> handshake.sendHello(contact).toCompletableFuture())
+                .toArray(CompletableFuture[]::new));
+    }
+
+    /** This node may join the members once one of them has said who it is, unless one does not fit. */
+    private CompletionStage<?> awaitCompatibleMembers(List<NodeId> members) {
+        List<ContactPoint> contacts = members.stream().map(NodeId::contactPoint).toList();
+        return sendHellos(contacts).thenCompose(ignored -> {
+            handshake.incompatibility().ifPresent(failure -> {
+                throw failure;
+            });
+            if (handshake.hasEnoughResponsesFrom(contacts)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return isFinished
+                    ? CompletableFuture.failedFuture(
+                            new IllegalStateException("no member responded to the join handshake"))
+                    : CompletableFuture.supplyAsync(() -> members, RETRY_EXECUTOR)
+                            .thenCompose(this::awaitCompatibleMembers);
+        });
+    }
+
+    public static FormationSettings formationSettings(NodeSettings settings, ContactPoint self) {
+        NodeSettings.Discovery discovery = settings.network().discovery();
+        ContactSource source = switch (discovery.method()) {
+            case SEEDS -> new ContactSource.Listed(seedsOrSelf(settings.network(), self));
+            case DNS ->
+                new ContactSource.Dns(
+                        discovery.dnsName(), discovery.dnsPort() == 0 ? self.port() : discovery.dnsPort());
+            case FILE -> new ContactSource.File(discovery.file());
+        };
+        int initialNodes = discovery.initialNodes() == 0
+                ? FormationSettings.defaultInitialNodes(source)
+                : discovery.initialNodes();
+        FormationSettings profileDefaults = switch (settings.profile()) {
+            case LOCAL -> FormationSettings.local(source, initialNodes);
+            case LAN -> FormationSettings.lan(source, initialNodes);
+        };
+        return profileDefaults.withDiscoveryInterval(discovery.interval());
+    }
+
+    private static SortedSet<ContactPoint> seedsOrSelf(NodeSettings.Network network, ContactPoint self) {
+        SortedSet<ContactPoint> seeds = new TreeSet<>();
+        network.seeds().forEach(seed -> seeds.addAll(AddressLine.parse(seed).contacts()));
+        if (seeds.isEmpty()) {
+            seeds.add(self);
+        }
+        return seeds;
+    }
+
+    private static SortedSet<ContactPoint> withoutSelf(SortedSet<ContactPoint> contacts, NodeId self) {
+        SortedSet<ContactPoint> others = new TreeSet<>(contacts);
+        others.remove(self.contactPoint());
+        return others;
+    }
+
+    private String describeTimeout(SortedSet<ContactPoint> others, ClusterFormation formation) {
+        String within = " within " + settings.network().joinTimeout().toSeconds() + " s";
+        String waiting = formation.waiting();
+        String discoveryProblem = formation.complaint();
+        String state = (waiting.isEmpty() ? "" : "; this node " + waiting)
+                + (discoveryProblem.isEmpty() ? "" : "; " + discoveryProblem);
+        if (others.isEmpty()) {
+            return "this node could not form a cluster" + within + state
+                    + (discoveryProblem.isEmpty() ? "; the machine may be overloaded: raise muster.join-timeout" : "");
+        }
+        if (!handshake.hasAnyResponse()) {
+            return "no seed of " + formatAddresses(others) + " answered" + within
+                    + "; either no node is running there, or it cannot read its journal (see its /ready), or "
+                    + "it does not accept this node's TLS certificate: start the first seed, or correct muster.seeds"
+                    + state;
+        }
+        return "the cluster at " + formatAddresses(others) + " did not accept this node" + within + state
+                + "; an unreachable member, or a contact point that is not running, is blocking the join: "
+                + "check /ready and the logs of the other nodes, or raise muster.join-timeout";
+    }
+
+    private static String formatAddresses(Collection<ContactPoint> contacts) {
+        return String.join(", ", contacts.stream().map(ContactPoint::toString).toList());
+    }
+}

@@ -1,0 +1,106 @@
+package dev.muster.runtime.join;
+
+import dev.muster.sharding.release.ProtocolConflicts;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Compares what two nodes say about themselves, and puts the first difference into a sentence. */
+final class JoinCompatibility {
+    private static final String PROFILE_KEY = "muster.downing.profile";
+
+    private JoinCompatibility() {}
+
+    /**
+     * Why {@code local} must not join the node at {@code seed}, or empty if it may.
+     *
+     * @param seed host and port of the node that answered
+     */
+    static Optional<String> findIncompatibility(String seed, Hello.Response local, Hello.Response remote) {
+        if (!local.clusterName().equals(remote.clusterName())) {
+            return Optional.of("seed " + seed + " belongs to the cluster '" + remote.clusterName()
+                    + "', but this node belongs to '" + local.clusterName()
+                    + "'; correct the cluster name, or use seeds of this node's own cluster");
+        }
+        Optional<String> protocolConflict =
+                findProtocolConflict(seed, local.protocolSummary(), remote.protocolSummary());
+        if (protocolConflict.isPresent()) {
+            return protocolConflict;
+        }
+        if (local.shards() != remote.shards()) {
+            return Optional.of("seed " + seed + " has " + remote.shards() + " shards, but this node has "
+                    + local.shards() + "; set muster.shards to the same number on all nodes");
+        }
+        Optional<String> differingKey = local.settings().firstDifferingKey(remote.settings());
+        if (differingKey.isPresent()) {
+            return differingKey.map(key -> "seed " + seed + " has " + key + " = "
+                    + remote.settings().values().get(key) + ", but this node has "
+                    + local.settings().values().get(key) + "; set "
+                    + (key.equals(PROFILE_KEY) ? "muster.profile, from which it is derived," : "it")
+                    + " to the same value on all nodes, because it determines which side of a partition survives");
+        }
+        boolean isSameRelease =
+                local.protocolSummary().hash().equals(remote.protocolSummary().hash());
+        if (!areJournalsCompatible(
+                local.journalIdentity().id(), remote.journalIdentity().id(), isSameRelease)) {
+            return Optional.of(
+                    "seed " + seed + " keeps its events in the journal " + describeJournal(remote.journalIdentity())
+                            + ", but this node in " + describeJournal(local.journalIdentity())
+                            + ", so an entity that moves would lose acknowledged writes; give all nodes on this "
+                            + "machine the same data directory (muster.data; a relative path depends on the working "
+                            + "directory), or give all nodes the same Cassandra cluster and keyspace");
+        }
+        if (remote.markerStatus() == Hello.MarkerStatus.MISSING) {
+            return Optional.of("seed " + seed + " keeps its events in the journal "
+                    + remote.journalIdentity().location() + ", but this node in "
+                    + local.journalIdentity().location()
+                    + ", and one of them is a copy of the other, so an entity that moves would lose "
+                    + "acknowledged writes; give all nodes on this machine the same data directory (muster.data)");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<String> findProtocolConflict(
+            String seed, Hello.ProtocolSummary local, Hello.ProtocolSummary remote) {
+        if (local.hash().equals(remote.hash())) {
+            return Optional.empty();
+        }
+        if (!remote.supportsMixedReleases()) {
+            return Optional.of(
+                    "seed " + seed + " has a different protocol table: " + describeFirstDifference(local, remote)
+                            + "; it runs an earlier version of Muster, so keep the entities and messages the same on "
+                            + "all nodes until all of them run this version");
+        }
+        return ProtocolConflicts.findBetween(local.lines(), remote.lines()).stream()
+                .findFirst()
+                .map(conflict -> "seed " + seed + " runs a release that is incompatible with this one: " + conflict);
+    }
+
+    /** Whether nodes with these journals, which may be none, can share entities: a release may be the first, or the last, that stores anything. */
+    static boolean areJournalsCompatible(String local, String remote, boolean isSameRelease) {
+        return local.equals(remote) || (!isSameRelease && (local.isEmpty() || remote.isEmpty()));
+    }
+
+    private static String describeJournal(Hello.JournalIdentity journalIdentity) {
+        return journalIdentity.id().isEmpty()
+                ? "(none)"
+                : journalIdentity.location() + " (identity " + journalIdentity.id() + ")";
+    }
+
+    private static String describeFirstDifference(Hello.ProtocolSummary local, Hello.ProtocolSummary remote) {
+        TreeSet<String> onlyLocal = new TreeSet<>(local.lines());
+        remote.lines().forEach(onlyLocal::remove);
+        TreeSet<String> onlyRemote = new TreeSet<>(remote.lines());
+        local.lines().forEach(onlyRemote::remove);
+        if (onlyLocal.isEmpty() && onlyRemote.isEmpty()) {
+            return local.isComplete() && remote.isComplete()
+                    ? "the entries are the same but the hash differs, so another version of Muster computed it"
+                    : "the first " + local.lines().size()
+                            + " entries are the same, so the difference is in a later one";
+        }
+        boolean isLocalFirst = onlyRemote.isEmpty()
+                || (!onlyLocal.isEmpty() && onlyLocal.first().compareTo(onlyRemote.first()) < 0);
+        return isLocalFirst
+                ? "only this node has [" + onlyLocal.first() + "]"
+                : "only the seed has [" + onlyRemote.first() + "]";
+    }
+}

@@ -1,0 +1,117 @@
+package dev.muster.runtime.join;
+
+import dev.muster.membership.ContactPoint;
+import dev.muster.runtime.StartFailure;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.pattern.Patterns;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks other nodes who they are. The first that does not fit fails the start, with the exact reason; {@link JoinCheck}
+ * enforces the same without a question. Thread safe.
+ */
+final class JoinHandshake {
+    static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
+
+    private final ActorSystem system;
+    private final Hello.Response localResponse;
+    private final SharedJournalVerifier journalVerifier;
+    private final Hello.Request request;
+    private final Set<ContactPoint> responded = new ConcurrentSkipListSet<>();
+    private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
+    private volatile boolean hasSeenOtherRelease;
+
+    /** Makes this node answer questions by {@code localResponse} from now on. */
+    JoinHandshake(ActorSystem system, Hello.Response localResponse, SharedJournalVerifier journalVerifier) {
+        this.system = system;
+        this.localResponse = localResponse;
+        this.journalVerifier = journalVerifier;
+        this.request = new Hello.Request(Hello.VERSION, journalVerifier.marker());
+        ((ExtendedActorSystem) system).systemActorOf(Props.create(HelloActor.class, HelloActor::new), HelloActor.NAME);
+    }
+
+    /**
+     * Asks the node there, unless it has answered before.
+     *
+     * @return completes normally, whatever the answer is, within about the timeout
+     */
+    CompletionStage<Void> sendHello(ContactPoint contact) {
+        if (responded.contains(contact)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Address self = ((ExtendedActorSystem) system).provider().getDefaultAddress();
+        Address address = new Address(self.protocol(), self.system(), contact.host(), contact.port());
+        return Patterns.ask(system.actorSelection(address + "/system/" + HelloActor.NAME), request, REQUEST_TIMEOUT)
+                .handle((response, failure) -> {
+                    onResponse(contact, response);
+                    return null;
+                });
+    }
+
+    private void onResponse(ContactPoint contact, @Nullable Object response) {
+        if (response instanceof Hello.Response remote) {
+            if (!remote.protocolSummary()
+                    .hash()
+                    .equals(localResponse.protocolSummary().hash())) {
+                hasSeenOtherRelease = true;
+            }
+            JoinCompatibility.findIncompatibility(contact.toString(), localResponse, remote)
+                    .ifPresent(message -> incompatibility.complete(new StartFailure(message)));
+            if (remote.markerStatus() != Hello.MarkerStatus.UNCLEAR) {
+                responded.add(contact); // after the verdict, as whoever sees this looks for it
+            }
+        } else if (response instanceof Hello.Unreadable unreadable) {
+            incompatibility.complete(new StartFailure(describeUnreadableResponse(contact.toString(), unreadable)));
+        }
+    }
+
+    /** Why this node must not join, if it must not. */
+    Optional<StartFailure> incompatibility() {
+        return Optional.ofNullable(incompatibility.getNow(null));
+    }
+
+    /** Whether any node has said all there is to know. */
+    boolean hasAnyResponse() {
+        return !responded.isEmpty();
+    }
+
+    /** Whether enough of these members have: one, or all of them if not all are of this release, as it may fit one of them and not another. */
+    boolean hasEnoughResponsesFrom(Collection<ContactPoint> members) {
+        return hasSeenOtherRelease
+                ? responded.containsAll(members)
+                : members.stream().anyMatch(responded::contains);
+    }
+
+    static String describeUnreadableResponse(String seed, Hello.Unreadable response) {
+        return "seed " + seed + " answered, but this node cannot read its answer (" + response.reason()
+                + "); it probably runs another version of Muster: run the same version on all nodes";
+    }
+
+    /** Answers a {@link Hello.Request}. It lives at a well-known path, so that a node can ask before it is a member. */
+    private final class HelloActor extends AbstractActor {
+        static final String NAME = "muster-hello";
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder().match(Hello.Request.class, this::onRequest).build();
+        }
+
+        private void onRequest(Hello.Request received) {
+            Patterns.pipe(
+                            journalVerifier.findMarker(received.marker()).thenApply(localResponse::withMarkerStatus),
+                            getContext().getDispatcher())
+                    .to(getSender(), getSelf());
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package dev.muster.runtime.join;
+
+import dev.muster.runtime.StartFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.UnrecoverableKeyException;
+import org.apache.pekko.util.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file of a key store or trust store as it was at one moment. Files are compared by what is in them: a copy may keep the time of its
+ * original, and Kubernetes changes a link above the file.
+ *
+ * @param setting the key of the setting that names it
+ * @param content none if it could not be read
+ */
+record TlsStoreFile(String setting, Path path, @Nullable ByteString content) {
+    /** All public authorities together take a twentieth of it. */
+    private static final int MAX_FILE_BYTES = 4 << 20;
+
+    static TlsStoreFile read(String setting, Path path) {
+        try (InputStream file = Files.newInputStream(path)) {
+            return new TlsStoreFile(setting, path, ByteString.fromArrayUnsafe(file.readNBytes(MAX_FILE_BYTES + 1)));
+        } catch (IOException e) {
+            return new TlsStoreFile(setting, path, null);
+        }
+    }
+
+    /**
+     * Returns the content.
+     *
+     * @throws StartFailure if the file could not be read or is too large
+     */
+    byte[] bytes() {
+        if (content == null) {
+            throw new StartFailure(
+                    "cannot read the TLS store " + path + "; it does not exist or is not readable: correct " + setting);
+        }
+        if (content.size() > MAX_FILE_BYTES) {
+            throw new StartFailure("the TLS store " + path + " is larger than 4 MiB; correct " + setting);
+        }
+        return content.toArray();
+    }
+
+    boolean isPem() {
+        return PemBlock.isPem(bytes());
+    }
+
+    /**
+     * Opens a PKCS#12 or JKS file.
+     *
+     * @throws StartFailure if it is neither, or has no entries
+     */
+    KeyStore loadKeyStore(String password) {
+        byte[] bytes = bytes();
+        KeyStore store;
+        int entries;
+        try {
+            store = KeyStore.getInstance(KeyStore.getDefaultType()); // which reads both formats
+            store.load(new ByteArrayInputStream(bytes), password.toCharArray());
+            entries = store.size();
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
+            String reason = e.getCause() instanceof UnrecoverableKeyException
+                    ? "the password is wrong, or the file is damaged; correct muster.tls.password"
+                    : "it is not a PEM, PKCS#12 or JKS file, or a part is missing; correct " + setting;
+            throw new StartFailure("cannot open the TLS store " + path + ": " + reason, e);
+        }
+        if (entries == 0) {
+            throw new StartFailure("the TLS store " + path + " has no entries that Java can use. Java ignores the"
+                    + " certificates that openssl pkcs12 -export -nokeys writes; set " + setting
+                    + " to a PEM file instead, or import them with keytool -importcert");
+        }
+        return store;
+    }
+
+    @Override
+    public String toString() {
+        return path.toString(); // the content has a key
+    }
+}

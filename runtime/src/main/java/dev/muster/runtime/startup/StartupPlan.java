@@ -1,0 +1,238 @@
+package dev.muster.runtime.startup;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
+import dev.muster.membership.formation.MembershipConfigValidator;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.cassandra.DriverSettings;
+import dev.muster.persistence.sqlite.JournalFiles;
+import dev.muster.persistence.sqlite.ServedFile;
+import dev.muster.persistence.sqlite.SqliteSettings;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.TlsSettings;
+import dev.muster.runtime.config.ConfigWarnings;
+import dev.muster.runtime.config.NodeConfig;
+import dev.muster.runtime.config.PersistencePluginCheck;
+import dev.muster.runtime.config.SettingsReader;
+import dev.muster.runtime.join.DowningSettingValues;
+import dev.muster.runtime.join.Hello;
+import dev.muster.runtime.join.ProtocolExcerpt;
+import dev.muster.runtime.join.SharedJournalVerifier;
+import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.startup.StartupRejectedException;
+import dev.muster.sharding.startup.StoreChecks;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.BindException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * A start that has been thought through and not yet begun: settings read and checked, protocol known, configuration made.
+ *
+ * @param settings the node's settings
+ * @param config what the actor system runs with
+ * @param types the entities to serve
+ * @param protocol their protocol table
+ * @param journalIdentity where their events go; known once {@link #runPreflightChecks}
+ */
+public record StartupPlan(
+        NodeSettings settings,
+        Config config,
+        List<EntityType<?>> types,
+        ProtocolTable protocol,
+        Hello.JournalIdentity journalIdentity) {
+    private static final Logger LOG = OneLineLogger.of(StartupPlan.class);
+
+    /** Copies the types. */
+    public StartupPlan {
+        types = List.copyOf(types);
+    }
+
+    /**
+     * Reads every source of settings.
+     *
+     * @param builderSettings what the builder was given, by key
+     * @throws StartFailure if a setting or an entity type is not usable
+     */
+    public static StartupPlan create(
+            Map<String, Object> builderSettings, @Nullable TlsSettings tls, List<EntityType<?>> types) {
+        FileDescriptorLimit.requireEnough();
+        try {
+            ReferenceConfCheck.requireAllModules();
+            Config application = loadApplicationConfig();
+            Config merged = SettingsReader.fromClassPath()
+                    .merge(ConfigFactory.parseMap(builderSettings), application, System.getenv());
+            NodeSettings settings = SettingsReader.read(merged, tls);
+            ProtocolTable protocol = ProtocolTable.of(types);
+            Config config = NodeConfig.withTypes(NodeConfig.build(settings, merged, application, protocol), types);
+            MembershipConfigValidator.validate(config);
+            if (settings.storage().store() == NodeSettings.Storage.Store.SQLITE) {
+                SqliteSettings.from(config);
+            }
+            PersistencePluginCheck.check(config);
+            StoreChecks.validateConfig(config, types);
+            ConfigWarnings.forSettings(settings).forEach(LOG::warn);
+            ConfigWarnings.forMisspelledRootKeys(application.root().keySet()).forEach(LOG::warn);
+            ConfigWarnings.forUnknownSystemProperties(
+                            System.getProperties().stringPropertyNames(), builderSettings.keySet())
+                    .forEach(LOG::warn);
+            ConfigWarnings.forOverriddenPekkoSettings(application, config).forEach(LOG::warn);
+            return new StartupPlan(settings, config, types, protocol, Hello.JournalIdentity.NONE);
+        } catch (IllegalArgumentException | IllegalStateException | ConfigException e) {
+            throw new StartFailure(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static Config loadApplicationConfig() {
+        try {
+            return splitContactPoints(ConfigFactory.defaultOverrides())
+                    .withFallback(ConfigFactory.defaultApplication());
+        } catch (ConfigException.Parse e) {
+            String reason = String.valueOf(e.getMessage());
+            boolean isUtf16 = reason.indexOf('\0') >= 0 || reason.contains("control character 0x0");
+            throw isUtf16
+                    ? new IllegalArgumentException(
+                            reason.replaceFirst(":.*", "")
+                                    + " is not in UTF-8, but probably in UTF-16; save it as UTF-8",
+                            e)
+                    : e;
+        }
+    }
+
+    /** A system property is a text, and Cassandra's driver wants a list of servers: commas separate them. */
+    public static Config splitContactPoints(Config properties) {
+        String key = DriverSettings.CONTACT_POINTS;
+        return properties.hasPath(key) && properties.getAnyRef(key) instanceof String servers
+                ? properties.withValue(
+                        key,
+                        ConfigValueFactory.fromIterable(List.of(servers.strip().split("\\s*,\\s*", -1))))
+                : properties;
+    }
+
+    /** What this node says of itself to whoever asks. */
+    Hello.Response handshakeResponse() {
+        return new Hello.Response(
+                settings.clusterName(),
+                ProtocolExcerpt.of(protocol.hash(), protocol.entries()),
+                settings.hosting().shards(),
+                journalIdentity,
+                Hello.VERSION,
+                Hello.MarkerStatus.NONE,
+                DowningSettingValues.fromConfig(config));
+    }
+
+    /** Whether this node keeps replicated data in the journal. */
+    boolean hasDurableKeys() {
+        return !config.getStringList(NodeConfig.DURABLE_KEYS).isEmpty();
+    }
+
+    /** Whether this node writes to the journal. */
+    boolean needsJournal() {
+        return hasDurableKeys() || types.stream().anyMatch(StartupPlan::usesJournal);
+    }
+
+    private static boolean usesJournal(EntityType<?> type) {
+        return EventSourcedEntity.class.isAssignableFrom(type.type())
+                || DurableEntity.class.isAssignableFrom(type.type())
+                || Workflow.class.isAssignableFrom(type.type())
+                || type.settings().remember() == Remember.ENTITIES;
+    }
+
+    /**
+     * Finds out what can be found out before anything is opened, and who the journal is.
+     *
+     * @throws StartFailure if something cannot be used
+     */
+    public StartupPlan runPreflightChecks() {
+        PreflightChecks.checkNetwork(settings);
+        if (!needsJournal()) {
+            return this;
+        }
+        Hello.JournalIdentity journalIdentity = PreflightChecks.checkJournal(settings, config);
+        return new StartupPlan(
+                settings, NodeConfig.withJournal(config, journalIdentity), types, protocol, journalIdentity);
+    }
+
+    /**
+     * Opens the journal's file if this node writes to one, until the node is closed.
+     *
+     * @throws StartFailure if it cannot be used
+     */
+    SharedJournalVerifier openJournal(ResourceStack resources) {
+        if (!needsJournal() || settings.storage().store() != NodeSettings.Storage.Store.SQLITE) {
+            return new SharedJournalVerifier(null);
+        }
+        try {
+            return new SharedJournalVerifier(resources.add(ServedFile.open(config)));
+        } catch (IllegalStateException e) {
+            throw new StartFailure(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Where entities keep what they store, and what is there, for the log. */
+    String describeJournal(Optional<String> contents) {
+        if (!needsJournal()) {
+            return "no journal, because no entity stores anything";
+        }
+        return settings.storage().store() == NodeSettings.Storage.Store.SQLITE
+                ? "journal "
+                        + settings.storage().data().resolve(JournalFiles.NAME).toAbsolutePath()
+                        + contents.map(text -> " (" + text + ")").orElse("")
+                : "journal in Cassandra, keyspace "
+                        + config.getString("muster.persistence.cassandra.keyspace") + " at "
+                        + config.getStringList("datastax-java-driver.basic.contact-points");
+    }
+
+    /** The sentence for whatever made the start fail. */
+    public StartFailure toStartFailure(RuntimeException e) {
+        if (e instanceof StartFailure failure) {
+            return failure;
+        }
+        if (e instanceof StartupRejectedException) {
+            return new StartFailure(String.valueOf(e.getMessage()), e);
+        }
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof BindException bind) {
+                NodeSettings.Address address = settings.network().address();
+                return bindFailure(PreflightChecks.bindPortKey(address), address.bindHost(), address.bindPort(), bind);
+            }
+        }
+        return new StartFailure("the node could not be started: " + e.getMessage(), e);
+    }
+
+    /** The failure for an address that cannot be bound. */
+    public static StartFailure bindFailure(String key, String host, int port, IOException e) {
+        return new StartFailure(PreflightChecks.describeBindFailure(key, host, port, e), e);
+    }
+
+    /** Prints the sentence, and the stack only if it was asked for. */
+    public static void printFailure(StartFailure failure) {
+        PrintStream out = System.err;
+        out.println("muster: " + failure.getMessage());
+        if (SettingsReader.isStacktraceEnabled(applicationConfigOrEmpty(), System.getenv())) {
+            failure.printStackTrace(out);
+        }
+    }
+
+    /** Nothing if the file has a fault, which is what the failure tells of then. */
+    private static Config applicationConfigOrEmpty() {
+        try {
+            return loadApplicationConfig();
+        } catch (ConfigException e) {
+            return ConfigFactory.empty();
+        }
+    }
+}

@@ -1,0 +1,244 @@
+package dev.muster.runtime.web;
+
+import dev.muster.membership.address.HostName;
+import dev.muster.membership.log.OneLineLogger;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** One request on its way to an answer: it is {@linkplain #readRequest read}, then {@linkplain #respond answered}, perhaps by another thread. */
+final class HttpCall {
+    private static final Logger LOG = OneLineLogger.of(HttpCall.class);
+    private static final int MAX_DRAINED_BYTES = 1024 * 1024;
+
+    private final Exchange exchange;
+    private final Routes routes;
+    private final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final String rawPath;
+    private final boolean isFromAllowedOrigin;
+    private Routes.@Nullable Route route;
+    private @Nullable WebRequest request;
+
+    HttpCall(Exchange exchange, Routes routes, String contentSecurityPolicy, List<HostName> allowedNames) {
+        this.exchange = exchange;
+        this.routes = routes;
+        this.rawPath = exchange.rawPath().isEmpty() ? "/" : exchange.rawPath();
+        Optional<String> origin = exchange.header("Origin");
+        Optional<String> host = exchange.header("Host").filter(name -> !name.isBlank());
+        boolean isOriginAllowed =
+                host.isEmpty() || HostPolicy.allowsOrigin(origin.orElse(null), host.get(), allowedNames);
+        this.isFromAllowedOrigin = isOriginAllowed || isSameOriginWithoutReferrer(exchange);
+        headers.put("Content-Security-Policy", contentSecurityPolicy);
+        headers.put("X-Content-Type-Options", "nosniff");
+        // With no-referrer, browsers would post the forms of our own pages with "Origin: null".
+        headers.put("Referrer-Policy", "same-origin");
+        headers.put("Cache-Control", "no-store");
+        if (origin.isPresent() && host.isPresent() && isOriginAllowed) {
+            headers.put("Access-Control-Allow-Origin", origin.get());
+            headers.put("Vary", "Origin");
+        }
+    }
+
+    /** A page or proxy that sets no-referrer hides the origin. Only the browser itself can set Sec-Fetch-Site. */
+    private static boolean isSameOriginWithoutReferrer(Exchange exchange) {
+        return exchange.header("Origin").orElse("").equals("null")
+                && exchange.header("Sec-Fetch-Site").orElse("").equals("same-origin");
+    }
+
+    /** Returns whether the request is for a health or metrics route. */
+    boolean isProbe() {
+        try {
+            Routes.Route found = routes.match(exchange.method(), rawPath).route();
+            return found != null && found.isProbe();
+        } catch (IllegalArgumentException malformedPath) {
+            return false;
+        }
+    }
+
+    /** Reads the request whole. False if it was refused, and so has its answer. */
+    boolean readRequest() throws IOException {
+        try {
+            Routes.Match match = routes.match(exchange.method(), rawPath);
+            route = match.route();
+            Optional<WebResponse> rejection = findRejection(match);
+            if (rejection.isPresent()) {
+                reject(rejection.get());
+                return false;
+            }
+            byte[] body = exchange.body().readNBytes(WebServer.MAX_BODY_BYTES + 1);
+            if (body.length > WebServer.MAX_BODY_BYTES) {
+                reject(bodyTooLargeResponse());
+                return false;
+            }
+            request = new WebRequest(
+                    exchange.method(),
+                    Routes.decodePath(rawPath),
+                    match.parameters(),
+                    WebRequest.parseQuery(exchange.rawQuery()),
+                    Utf8.decode(ByteBuffer.wrap(body), "body"));
+            return true;
+        } catch (IllegalArgumentException e) {
+            reject(WebResponse.problem(400, "cannot read the request: " + e.getMessage()));
+            return false;
+        }
+    }
+
+    /** Whether the handler of a request that has been read never waits. */
+    boolean isQuick() {
+        return Objects.requireNonNull(route).isQuick();
+    }
+
+    /**
+     * Answers a request that has been read.
+     *
+     * @param beforeSending runs when the handler has done, so that from then on only the client can be slow
+     * @return ends when the answer is whole, which only for an event stream is later
+     */
+    CompletableFuture<Void> respond(Runnable beforeSending) throws IOException {
+        Routes.Route found = Objects.requireNonNull(route);
+        WebRequest parsedRequest = Objects.requireNonNull(request);
+        if (found.stream() != null && parsedRequest.method().equals("GET")) {
+            return found.stream().accept(this, parsedRequest);
+        }
+        WebResponse response = invokeHandler(found.handler(), parsedRequest);
+        // A write from an interrupted thread closes the connection, so the flag is set aside until the response is out.
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            beforeSending.run();
+            send(response);
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Reads what the client is still sending, within a bound, and answers: a connection that is closed with bytes unread is reset, and the reset would
+     * overtake the answer.
+     */
+    void reject(WebResponse rejection) throws IOException {
+        InputStream body = exchange.body();
+        byte[] discardBuffer = new byte[8 * 1024];
+        int remainingBytes = MAX_DRAINED_BYTES;
+        int read = body.read(discardBuffer);
+        while (read > 0 && remainingBytes > 0) {
+            remainingBytes -= read;
+            read = body.read(discardBuffer);
+        }
+        send(rejection);
+    }
+
+    void send(WebResponse response) throws IOException {
+        headers.putAll(response.headers());
+        headers.put("Content-Type", response.contentType());
+        boolean hasBody = !exchange.method().equals("HEAD") && response.status() != 204 && response.status() != 304;
+        int bytes = hasBody ? response.body().length : 0;
+        try (OutputStream out = exchange.respond(response.status(), headers, bytes)) {
+            if (bytes > 0) {
+                out.write(response.body());
+            }
+        }
+    }
+
+    /** Begins an answer that goes on until the result is closed. */
+    OutputStream startStream(String mediaType) throws IOException {
+        headers.put("Content-Type", mediaType);
+        headers.put("X-Accel-Buffering", "no"); // or nginx holds events back until its buffer is full
+        OutputStream out = exchange.respond(200, headers, Exchange.STREAM);
+        WebToken token = Objects.requireNonNull(route).token();
+        return token == null
+                ? out
+                : new TokenCheckingStream(
+                        out, token, exchange.header("Authorization").orElse(""));
+    }
+
+    private Optional<WebResponse> findRejection(Routes.Match match) {
+        if (!isFromAllowedOrigin) {
+            return Optional.of(WebResponse.problem(
+                    403,
+                    "this node rejects requests from pages of another site; if the site is "
+                            + "yours, add its name to muster.web-names"));
+        } else if (exchange.header("Content-Length")
+                        .map(HttpCall::parseContentLength)
+                        .orElse(0)
+                > WebServer.MAX_BODY_BYTES) {
+            return Optional.of(bodyTooLargeResponse());
+        } else if (route == null) {
+            return Optional.of(noRouteResponse(match));
+        }
+        return route.token() == null ? Optional.empty() : route.token().findRejection(exchange.header("Authorization"));
+    }
+
+    private WebResponse noRouteResponse(Routes.Match match) {
+        return match.allowedMethods().isEmpty()
+                ? WebResponse.problem(404, "nothing is served at " + Routes.decodePath(rawPath))
+                : WebResponse.problem(405, "this path supports only " + String.join(", ", match.allowedMethods()))
+                        .with("Allow", String.join(", ", match.allowedMethods()));
+    }
+
+    private static WebResponse bodyTooLargeResponse() {
+        return WebResponse.problem(413, "a body may have at most " + WebServer.MAX_BODY_BYTES + " bytes");
+    }
+
+    private static int parseContentLength(String length) {
+        try {
+            return Integer.parseInt(length.strip());
+        } catch (NumberFormatException e) {
+            return Integer.MAX_VALUE;
+        }
+    }
+
+    private static WebResponse invokeHandler(Handler handler, WebRequest request) {
+        try {
+            return Objects.requireNonNull(handler.handle(request), "the handler returned null");
+        } catch (IllegalArgumentException e) {
+            return WebResponse.problem(400, String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return WebResponse.problem(503, "the node is closing");
+        } catch (Throwable e) {
+            LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), e);
+            return WebResponse.problem(500, "the request failed; see the node's log for the cause");
+        }
+    }
+
+    /** An answer that goes on for only as long as the token of its request is that of the node. Not thread safe. */
+    private static final class TokenCheckingStream extends FilterOutputStream {
+        private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+        private final WebToken token;
+        private final String authorization;
+        private long lastCheckNanos = System.nanoTime();
+
+        TokenCheckingStream(OutputStream out, WebToken token, String authorization) {
+            super(out);
+            this.token = token;
+            this.authorization = authorization;
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            long nowNanos = System.nanoTime();
+            if (nowNanos - lastCheckNanos > CHECK_INTERVAL_NANOS) {
+                if (token.findRejection(Optional.of(authorization)).isPresent()) {
+                    throw new IOException("the node's token has changed");
+                }
+                lastCheckNanos = nowNanos;
+            }
+            out.write(bytes, offset, length);
+        }
+    }
+}

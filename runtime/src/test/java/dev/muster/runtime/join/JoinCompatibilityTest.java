@@ -1,0 +1,273 @@
+package dev.muster.runtime.join;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.NotSerializableException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+class JoinCompatibilityTest {
+    private static final DowningSettingValues NO_SETTINGS = new DowningSettingValues(new TreeMap<>());
+    private static final Hello.Response OWN = response("demo", "h1", List.of("Counter/add", "Counter/get"), 256);
+
+    private static ExtendedActorSystem system;
+
+    @BeforeAll
+    static void start() {
+        system = (ExtendedActorSystem) ActorSystem.create("hello");
+    }
+
+    @AfterAll
+    static void stop() {
+        system.terminate();
+    }
+
+    @Test
+    void identical_nodes_are_compatible() {
+        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, OWN)).isEmpty();
+    }
+
+    @Test
+    void reports_a_different_cluster_name() {
+        Hello.Response theirs = response("shop", "h2", List.of(), 1);
+
+        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, theirs))
+                .hasValue("seed a:1 belongs to the cluster 'shop', but this node belongs to 'demo'; correct "
+                        + "the cluster name, or use seeds of this node's own cluster");
+    }
+
+    @Test
+    void reports_the_first_protocol_entry_that_differs_on_an_earlier_release() {
+        Hello.Response more =
+                ofFirstRelease(response("demo", "h2", List.of("Counter/add", "Counter/get", "Counter/set"), 256));
+        Hello.Response fewer = ofFirstRelease(response("demo", "h2", List.of("Counter/get", "Counter/set"), 256));
+
+        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, more))
+                .hasValue("seed a:1 has a different protocol table: only the seed has [Counter/set]; it runs "
+                        + "an earlier version of Muster, so keep the entities and messages the same on all "
+                        + "nodes until all of them run this version");
+        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, fewer))
+                .hasValueSatisfying(text -> assertThat(text).contains("only this node has [Counter/add]"));
+    }
+
+    @Test
+    void releases_are_compatible_unless_their_protocols_conflict() {
+        Hello.Response own = response("demo", "h1", List.of("Counter request Add(by: long) -> long"), 256);
+        Hello.Response more = response(
+                "demo", "h2", List.of("Counter request Add(by: long) -> long", "Counter request Get() -> long"), 256);
+        Hello.Response other = response("demo", "h3", List.of("Counter request Add(by: UUID) -> long"), 256);
+
+        assertThat(JoinCompatibility.findIncompatibility("a:1", own, more)).isEmpty();
+        assertThat(JoinCompatibility.findIncompatibility("a:1", own, other))
+                .hasValue(
+                        "seed a:1 runs a release that is incompatible with this one: Counter: component by of"
+                                + " the request Add is written as UUID and read as long; give the new request a name of its own");
+    }
+
+    @Test
+    void reports_a_different_number_of_shards() {
+        Hello.Response theirs = response("demo", "h1", OWN.protocolSummary().lines(), 64);
+
+        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, theirs))
+                .hasValue(
+                        "seed a:1 has 64 shards, but this node has 256; set muster.shards to the same number on all nodes");
+    }
+
+    @Test
+    void reports_a_downing_setting_that_differs() throws Exception {
+        Hello.Response lan = answerWith("muster.profile = lan, muster.downing.profile = lan");
+        Hello.Response local = answerWith("muster.downing.profile = local");
+        Hello.Response oldest = answerWith("muster.downing.strategy = keep-oldest");
+
+        assertThat(roundTrip(lan)).isEqualTo(lan);
+        assertThat(JoinCompatibility.findIncompatibility("a:1", lan, lan)).isEmpty();
+        assertThat(JoinCompatibility.findIncompatibility("a:1", lan, OWN))
+                .as("an earlier release")
+                .isEmpty();
+        assertThat(JoinCompatibility.findIncompatibility("a:1", local, lan))
+                .hasValue("seed a:1 has muster.downing.profile = lan, but this node has local; set "
+                        + "muster.profile, from which it is derived, to the same value on all nodes, "
+                        + "because it determines which side of a partition survives");
+        assertThat(JoinCompatibility.findIncompatibility("a:1", lan, oldest))
+                .hasValue("seed a:1 has muster.downing.strategy = keep-oldest, but this node has "
+                        + "keep-majority; set it to the same value on all nodes, because it determines "
+                        + "which side of a partition survives");
+    }
+
+    private static Hello.Response answerWith(String settings) {
+        Config config = ConfigFactory.parseString("muster.downing.profile = lan, " + settings)
+                .withFallback(ConfigFactory.defaultReference());
+        return new Hello.Response(
+                "demo",
+                OWN.protocolSummary(),
+                256,
+                Hello.JournalIdentity.NONE,
+                1,
+                Hello.MarkerStatus.NONE,
+                DowningSettingValues.fromConfig(config));
+    }
+
+    @Test
+    void a_hello_round_trips_and_malformed_bytes_are_detected() throws Exception {
+        HelloSerializer serializer = new HelloSerializer(system);
+        byte[] frame = serializer.toBinary(OWN);
+
+        assertThat(serializer.fromBinary(frame, serializer.manifest(OWN))).isEqualTo(OWN);
+        Hello.Request request = new Hello.Request(1, "a mark");
+        assertThat(serializer.fromBinary(serializer.toBinary(request), serializer.manifest(request)))
+                .isEqualTo(request);
+        for (int length = 0; length < frame.length - 3; length++) {
+            byte[] cut = Arrays.copyOf(frame, length);
+            assertThat(serializer.fromBinary(cut, "a"))
+                    .as("cut to %d bytes", cut.length)
+                    .isInstanceOf(Hello.Unreadable.class);
+        }
+        Random random = new Random(7);
+        for (int i = 0; i < 2_000; i++) {
+            byte[] noise = new byte[random.nextInt(64)];
+            random.nextBytes(noise);
+            readNoise(serializer, noise);
+        }
+    }
+
+    @Test
+    void reports_a_different_journal_with_both_directories() {
+        Hello.Response here = answerWith(new Hello.JournalIdentity("aa", "/one/muster-data"));
+        Hello.Response there = answerWith(new Hello.JournalIdentity("bb", "/two/muster-data"));
+
+        assertThat(JoinCompatibility.findIncompatibility("a:1", here, here)).isEmpty();
+        assertThat(JoinCompatibility.findIncompatibility("a:1", here, there))
+                .hasValue("seed a:1 keeps its events in the journal /two/muster-data (identity bb), "
+                        + "but this node in /one/muster-data (identity aa), so an entity that moves "
+                        + "would lose acknowledged writes; give all nodes on this machine the same "
+                        + "data directory (muster.data; a relative path depends on the working "
+                        + "directory), or give all nodes the same Cassandra cluster and keyspace");
+    }
+
+    @Test
+    void reports_a_copied_journal_with_both_directories() {
+        Hello.Response here = answerWith(new Hello.JournalIdentity("aa", "/one/muster-data"));
+        Hello.Response there = answerWith(new Hello.JournalIdentity("aa", "/two/muster-data"));
+
+        assertThat(JoinCompatibility.findIncompatibility("a:1", here, there)).isEmpty();
+        assertThat(JoinCompatibility.findIncompatibility(
+                        "a:1", here, there.withMarkerStatus(Hello.MarkerStatus.UNCLEAR)))
+                .isEmpty();
+        assertThat(JoinCompatibility.findIncompatibility(
+                        "a:1", here, there.withMarkerStatus(Hello.MarkerStatus.MISSING)))
+                .hasValue("seed a:1 keeps its events in the journal /two/muster-data, but this node in "
+                        + "/one/muster-data, and one of them is a copy of the other, so an entity that "
+                        + "moves would lose acknowledged writes; give all nodes on this machine the "
+                        + "same data directory (muster.data)");
+    }
+
+    /** The bytes that the first release wrote and read, which end where later ones go on. */
+    @Test
+    void hellos_are_compatible_with_the_first_release_in_both_directions() throws Exception {
+        HelloSerializer serializer = new HelloSerializer(system);
+        byte[] answer = serializer.toBinary(OWN);
+        byte[] firstAnswer = Arrays.copyOf(answer, answer.length - 3);
+
+        assertThat(serializer.fromBinary(firstAnswer, "a")).isEqualTo(ofFirstRelease(OWN));
+        assertThat(serializer.fromBinary(new byte[] {1}, "q")).isEqualTo(new Hello.Request(1, ""));
+        assertThat(serializer.toBinary(new Hello.Request(1, "a mark"))).startsWith(1);
+    }
+
+    @Test
+    void an_unknown_marker_status_from_a_later_release_causes_a_retry() throws Exception {
+        byte[] answer = new HelloSerializer(system).toBinary(OWN);
+        answer[answer.length - 3] = 77;
+
+        assertThat(new HelloSerializer(system).fromBinary(answer, "a"))
+                .isEqualTo(OWN.withMarkerStatus(Hello.MarkerStatus.UNCLEAR));
+    }
+
+    @Test
+    void an_enum_of_251_long_constants_round_trips_and_a_difference_at_its_end_is_found() throws Exception {
+        String constants = IntStream.range(0, 251)
+                .mapToObj("A_CONSTANT_WITH_QUITE_A_LONG_NAME_%03d"::formatted)
+                .collect(Collectors.joining(","));
+        Hello.Response own = response("demo", "h1", List.of("Paint.Colour enum " + constants), 256);
+        Hello.Response more =
+                ofFirstRelease(response("demo", "h2", List.of("Paint.Colour enum " + constants + ",LAST"), 256));
+
+        assertThat(roundTrip(more)).isEqualTo(more);
+        assertThat(JoinCompatibility.findIncompatibility("a:1", own, (Hello.Response) roundTrip(more)))
+                .hasValueSatisfying(text -> assertThat(text).contains("knows [Paint.Colour enum A_CONSTANT"));
+    }
+
+    @Test
+    void a_table_larger_than_a_frame_is_truncated_at_its_end() throws Exception {
+        List<String> table = IntStream.range(0, 2_000)
+                .mapToObj(i -> "Message%05d ".formatted(i) + "\u00e4\ud83d\ude00".repeat(1_000))
+                .toList();
+        Hello.Response own = response("demo", "h1", table, 256);
+        Hello.Response other = ofFirstRelease(response("demo", "h2", table, 256));
+
+        assertThat(new HelloSerializer(system).toBinary(other)).hasSizeLessThan(200_000);
+        assertThat(roundTrip(other)).isEqualTo(other);
+        assertThat(JoinCompatibility.findIncompatibility("a:1", own, other))
+                .hasValueSatisfying(
+                        text -> assertThat(text).contains("entries are the same, so the difference is in a later"));
+    }
+
+    @Test
+    void an_unreadable_response_has_its_own_error_message() throws Exception {
+        Object answer = new HelloSerializer(system).fromBinary(new byte[] {1, 4, 'd'}, "a");
+
+        assertThat(JoinHandshake.describeUnreadableResponse("a:1", (Hello.Unreadable) answer))
+                .startsWith("seed a:1 answered, but this node cannot read its answer (")
+                .endsWith("); it probably runs another version of Muster: run the same version on all nodes");
+    }
+
+    private static Object roundTrip(Hello hello) throws NotSerializableException {
+        HelloSerializer serializer = new HelloSerializer(system);
+        return serializer.fromBinary(serializer.toBinary(hello), serializer.manifest(hello));
+    }
+
+    private static Hello.Response response(String cluster, String hash, List<String> table, int shards) {
+        return new Hello.Response(
+                cluster,
+                ProtocolExcerpt.of(hash, table),
+                shards,
+                Hello.JournalIdentity.NONE,
+                1,
+                Hello.MarkerStatus.NONE,
+                NO_SETTINGS);
+    }
+
+    /** As a node answers that joins only nodes with an equal protocol. */
+    private static Hello.Response ofFirstRelease(Hello.Response response) {
+        Hello.ProtocolSummary protocolSummary = response.protocolSummary();
+        return new Hello.Response(
+                response.clusterName(),
+                new Hello.ProtocolSummary(
+                        protocolSummary.hash(), protocolSummary.lines(), protocolSummary.isComplete(), false),
+                response.shards(),
+                response.journalIdentity(),
+                response.version(),
+                response.markerStatus(),
+                NO_SETTINGS);
+    }
+
+    private static Hello.Response answerWith(Hello.JournalIdentity journalIdentity) {
+        return new Hello.Response(
+                "demo", OWN.protocolSummary(), 256, journalIdentity, 1, Hello.MarkerStatus.FOUND, NO_SETTINGS);
+    }
+
+    /** Noise may happen to be a frame; whatever it is, it is read as an answer or as none. */
+    private static void readNoise(HelloSerializer serializer, byte[] noise) throws NotSerializableException {
+        assertThat(serializer.fromBinary(noise, "a")).isInstanceOfAny(Hello.Response.class, Hello.Unreadable.class);
+    }
+}

@@ -1,0 +1,146 @@
+package dev.muster.runtime.startup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.Profile;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.config.ConfigWarnings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StartupPlanTest {
+    @ParameterizedTest(name = "{0} = {1} => {2}")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "persistence.sqlite.synchronous | EXTRA | must be OFF, NORMAL or FULL, was \"EXTRA\"",
+                "persistence.sqlite.busy-timeout | 3 | must be 10 ms to 60 s, was 3 ms",
+                "persistence.sqlite.journal.replay-filter.mode | x | must be one of fail, warn, repair-by-discard-old, off,"
+                        + " was 'x'",
+                "persistence.sqlite.snapshot.class | a.B | must be a class on the class path, was 'a.B'",
+                "persistence.sqlite.journal.plugin-dispatcher | x | must be the path of a dispatcher in the configuration,"
+                        + " was 'x'",
+                "swim.profile | fast | must be one of local, lan, wan, was fast",
+                "downing.strategy | half | must be one of keep-majority, static-quorum, keep-oldest, keep-referee, down-all,"
+                        + " lease-majority, was half",
+                "host | node_1 | must be an address or a host name that is valid in a URI: "
+                        + "dot-separated labels of letters, digits and dashes (no underscores), with the last "
+                        + "label starting with a letter, was 'node_1'"
+            })
+    void every_setting_is_checked_before_anything_starts(String key, String value, String fault) {
+        assertThatThrownBy(() -> plan("muster." + key, value))
+                .isInstanceOf(StartFailure.class)
+                .hasMessage("muster." + key + " " + fault);
+    }
+
+    @Test
+    void cassandra_contact_points_can_be_one_system_property_or_several() {
+        String key = "datastax-java-driver.basic.contact-points";
+        Map<String, String> one = Map.of(key, "a:1, b:2");
+        Map<String, String> several = Map.of(key + ".0", "a:1", key + ".1", "b:2");
+
+        assertThat(List.of(one, several))
+                .extracting(properties -> StartupPlan.splitContactPoints(ConfigFactory.parseMap(properties))
+                        .getStringList(key))
+                .containsOnly(List.of("a:1", "b:2"));
+    }
+
+    @Test
+    void the_downing_strategy_is_case_insensitive() {
+        assertThat(plan("muster.downing.strategy", "Keep-Majority").config().getString("muster.downing.strategy"))
+                .isEqualTo("keep-majority");
+    }
+
+    @Test
+    void warns_of_settings_that_have_no_effect() {
+        NodeSettings settings = new NodeSettings(
+                "demo",
+                new NodeSettings.Network(
+                        new NodeSettings.Address("0.0.0.0", 0, "", -1),
+                        List.of(),
+                        new NodeSettings.Discovery(
+                                NodeSettings.Discovery.Method.SEEDS, "shop", 0, "a.txt", Duration.ofSeconds(2), 0),
+                        Duration.ofSeconds(60),
+                        null,
+                        true),
+                Profile.LOCAL,
+                plan("muster.port", "0").settings().storage(),
+                new NodeSettings.Web(
+                        "127.0.0.1", 0, List.of("shop:80", "*.example.org", "a.example.org.", "::1"), false),
+                new TreeSet<>(),
+                new NodeSettings.Hosting(256, 20, 1, ""));
+
+        assertThat(ConfigWarnings.forSettings(settings))
+                .hasSize(4)
+                .anyMatch(line -> line.startsWith("The setting muster.discovery.dns-name has no effect"))
+                .anyMatch(line -> line.startsWith("The setting muster.discovery.file has no effect"))
+                .anyMatch(line -> line.startsWith("No request can match the entries [shop:80, *.example.org]"))
+                .anyMatch(line -> line.startsWith("The setting muster.host is 0.0.0.0"));
+        assertThat(ConfigWarnings.forSettings(plan("muster.port", "0").settings()))
+                .isEmpty();
+    }
+
+    @Test
+    void warns_of_root_keys_that_resemble_muster_settings() {
+        assertThat(ConfigWarnings.forMisspelledRootKeys(Set.of("muster", "Muster", "MUSTER_PORT", "shop", "mustering")))
+                .containsExactly(
+                        "The setting MUSTER_PORT has no effect in application.conf or as a system "
+                                + "property: keys there are written in lower case with dots, such as muster.port",
+                        "The setting Muster has no effect in application.conf or as a system "
+                                + "property: keys there are written in lower case with dots, such as muster.port");
+    }
+
+    @Test
+    void warns_of_a_system_property_unless_the_node_a_tool_or_spring_boot_reads_it() {
+        Set<String> properties = Set.of(
+                "muster.port",
+                "muster.prot",
+                "muster.joinTimeout",
+                "muster.seeds[0]",
+                "muster.webPort",
+                "muster.demo.folder",
+                "muster.test.forks",
+                "muster.persistence.sqlite.journal.circuit-breaker.call-timeout",
+                "mustering");
+
+        assertThat(ConfigWarnings.forUnknownSystemProperties(
+                        properties, Set.of("muster.join-timeout", "muster.seeds", "muster.prot")))
+                .containsExactly(
+                        "The system property muster.prot matches no Muster setting; did you mean muster.port?",
+                        "The system property muster.webPort matches no Muster setting; did you mean "
+                                + "muster.web-port?");
+    }
+
+    @Test
+    void warns_of_a_pekko_setting_that_the_node_overrides() {
+        Config application = ConfigFactory.parseString("""
+                pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:7355"]
+                pekko.remote.artery.canonical.port = 7355
+                pekko.remote.artery.canonical.hostname = 127.0.0.1
+                pekko.remote.artery.bind.port = ${pekko.remote.artery.canonical.port}
+                pekko.cluster.min-nr-of-members = ${muster.initial-nodes}
+                """);
+
+        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
+                        application, plan("muster.port", "7356").config()))
+                .containsExactly(
+                        "The setting pekko.cluster.seed-nodes has no effect, because the node "
+                                + "overrides it; set muster.seeds",
+                        "The setting pekko.remote.artery.canonical.port has no effect, because the "
+                                + "node overrides it; set muster.port");
+    }
+
+    private static StartupPlan plan(String key, String value) {
+        return StartupPlan.create(Map.of("muster.cluster-name", "demo", key, value), null, List.of());
+    }
+}

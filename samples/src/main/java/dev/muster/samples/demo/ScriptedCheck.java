@@ -1,0 +1,289 @@
+package dev.muster.samples.demo;
+
+import java.io.Closeable;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The demo without a person: clicks on every node, kills the owner of the entity counter, goes on clicking, starts a
+ * replacement; then cuts the owner off from the others, heals, starts it again; and counts. Each step has a limit, all of
+ * them together {@link #TOTAL_TIMEOUT}.
+ */
+final class ScriptedCheck {
+    static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(150);
+
+    private static final long CLICKING_MILLIS = 2_000;
+    private static final long POLL_MILLIS = 50;
+
+    private final DemoCluster cluster;
+    private final PrintStream out;
+    private final PartitionController partitions;
+    private final List<Closeable> tabs = new ArrayList<>();
+    private final List<ClickRound> rounds = new ArrayList<>();
+    /** The node that ended during a round, and with it clicks that it had not told others. */
+    private final Map<ClickRound, DemoNodeProcess> failedNodes = new LinkedHashMap<>();
+
+    ScriptedCheck(DemoCluster cluster, PrintStream out) {
+        this.cluster = cluster;
+        this.out = out;
+        this.partitions = new PartitionController(cluster, out);
+    }
+
+    /**
+     * Runs against a cluster that is up.
+     *
+     * @return what was found wrong; empty if all is well
+     * @throws IllegalStateException if a step does not end in time; the message says which
+     */
+    List<String> run() throws Exception {
+        try {
+            return runSteps();
+        } finally {
+            for (Closeable tab : tabs) {
+                tab.close();
+            }
+        }
+    }
+
+    private List<String> runSteps() throws Exception {
+        List<DemoNodeProcess> initialNodes = cluster.liveNodes();
+        NodeClient client = cluster.client(initialNodes.get(0));
+        long visitsBefore = await("the visits counter replies", 15, client::fetchVisits);
+        openTabs(initialNodes);
+        ClickRound steadyRound = clickFor(initialNodes, CLICKING_MILLIS);
+        steadyRound.stop();
+        long clicksSettled = steadyRound.clicks().stream()
+                .mapToLong(ClickCounts::acknowledged)
+                .sum();
+        await("all nodes show " + clicksSettled + " clicks", 10, () -> checkAllShowClicks(initialNodes, clicksSettled));
+        out.printf("  clicked on three nodes: %s%n", steadyRound.summary());
+
+        DemoNodeProcess owner = await("visits has an owner", 10, cluster::findVisitsOwner);
+        ClickRound failoverRound = startClicking(initialNodes);
+        failedNodes.put(failoverRound, owner);
+        TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
+        long killedNanos = System.nanoTime();
+        owner.kill();
+        out.printf("  killed %s (pid %d), the owner of visits, with kill -9%n", owner.name(), owner.pid());
+        List<DemoNodeProcess> survivors = cluster.liveNodes();
+        await(
+                "the visits counter replies after the kill",
+                30,
+                () -> checkFailoverComplete(owner, survivors, failoverRound, killedNanos));
+        String newOwner = cluster.findVisitsOwner().map(DemoNodeProcess::name).orElse("?");
+        out.printf(
+                "  visits failed over to %s; the longest wait of a click was %.1f s%n",
+                newOwner, failoverRound.longestWaitSeconds(survivors));
+
+        DemoNodeProcess replacement = cluster.addNode();
+        out.println("  " + describe(replacement));
+        openTabs(List.of(replacement));
+        failoverRound.addClicker(replacement);
+        TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS);
+        failoverRound.stop();
+        out.printf("  kept clicking on %d nodes: %s%n", cluster.liveNodes().size(), failoverRound.summary());
+        if (partitions.checkAvailable()) {
+            partitionAndHeal();
+        }
+        return verifyCounters(visitsBefore);
+    }
+
+    private void partitionAndHeal() throws Exception {
+        List<DemoNodeProcess> all = cluster.liveNodes();
+        await("all nodes show the same clicks", 10, () -> agreedClickCount(all));
+        DemoNodeProcess owner = await("visits has an owner", 10, cluster::findVisitsOwner);
+        ClickRound partitionRound = startClicking(all);
+        failedNodes.put(partitionRound, owner);
+        TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
+        long cutNanos = System.nanoTime();
+        partitions.isolate(owner);
+        await(owner.name() + " shuts itself down", 30, () -> Optional.of(true).filter(ignored -> !owner.isAlive()));
+        double shutdownSeconds = secondsSince(cutNanos);
+        List<DemoNodeProcess> majority = cluster.liveNodes();
+        await(
+                "the visits counter replies during the partition",
+                30,
+                () -> checkFailoverComplete(owner, majority, partitionRound, cutNanos));
+        double recoveredSeconds = secondsSince(cutNanos);
+
+        cluster.network().heal();
+        List<DemoNodeProcess> restarted = partitions.restartExitedNodes();
+        openTabs(restarted);
+        restarted.forEach(partitionRound::addClicker);
+        TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
+        partitionRound.stop();
+        out.printf(
+                "  partitioned and healed in %.1f s: %s shut itself down after %.1f s, visits "
+                        + "recovered after %.1f s; %s%n",
+                secondsSince(cutNanos), owner.name(), shutdownSeconds, recoveredSeconds, partitionRound.summary());
+    }
+
+    private List<String> verifyCounters(long visitsBefore) throws Exception {
+        List<DemoNodeProcess> liveNodes = cluster.liveNodes();
+        ExpectedRange expectedVisits = ExpectedRange.forVisits(
+                visitsBefore,
+                rounds.stream().flatMap(round -> round.visits().stream()).toList());
+        List<ClickCounts> safe = new ArrayList<>();
+        for (ClickRound round : rounds) {
+            DemoNodeProcess node = failedNodes.get(round);
+            safe.addAll(node == null ? round.clicks() : round.clicksExcept(node));
+        }
+        ClickCounts atRisk = ClickCounts.NONE;
+        for (Map.Entry<ClickRound, DemoNodeProcess> entry : failedNodes.entrySet()) {
+            atRisk = atRisk.plus(entry.getKey().clicksOf(entry.getValue()));
+        }
+        ExpectedRange expectedClicks = ExpectedRange.forClicks(0, safe, atRisk);
+
+        List<String> failures = new ArrayList<>();
+        long total = await("visits can be read", 10, cluster.client(liveNodes.get(0))::fetchVisits);
+        checkCounter("visits", total, expectedVisits, failures);
+        try {
+            long clicks = await("all nodes show the same clicks", 10, () -> agreedClickCount(liveNodes));
+            checkCounter("clicks", clicks, expectedClicks, failures);
+            await("only live tabs and nodes are shown", 10, () -> checkOnlyLiveNodesShown(liveNodes));
+            out.printf(
+                    "  OK      presence  %d tabs on %d nodes, no stale session of %s%n",
+                    liveNodes.size(), liveNodes.size(), String.join(" or ", failedNodeNames()));
+        } catch (IllegalStateException e) {
+            out.println("  FAILED  " + e.getMessage());
+            failures.add(String.valueOf(e.getMessage()));
+        }
+        return failures;
+    }
+
+    private List<String> failedNodeNames() {
+        return failedNodes.values().stream().map(DemoNodeProcess::name).toList();
+    }
+
+    private void checkCounter(String counter, long count, ExpectedRange expected, List<String> failures) {
+        Optional<String> violation = expected.findViolation(count);
+        violation.ifPresent(text -> failures.add(counter + ": " + text));
+        out.printf(
+                "  %-7s %-9s %d counted; expected between %d and %d%s%n",
+                violation.isEmpty() ? "OK" : "FAILED",
+                counter,
+                count,
+                expected.min(),
+                expected.max(),
+                violation.map(text -> " (" + text + ")").orElse(""));
+    }
+
+    private void openTabs(List<DemoNodeProcess> nodes) throws Exception {
+        for (DemoNodeProcess node : nodes) {
+            tabs.add(cluster.client(node).openTab(tabName(node)));
+        }
+        List<DemoNodeProcess> liveNodes = cluster.liveNodes();
+        await("every node shows every tab", 10, () -> checkOnlyLiveNodesShown(liveNodes));
+    }
+
+    /** Whether each node shows exactly the living nodes as members, and exactly their tabs as present. */
+    private Optional<Boolean> checkOnlyLiveNodesShown(List<DemoNodeProcess> liveNodes) throws InterruptedException {
+        SortedSet<String> names = new TreeSet<>();
+        SortedSet<String> expectedTabs = new TreeSet<>();
+        for (DemoNodeProcess node : liveNodes) {
+            names.add(node.name());
+            expectedTabs.add(tabName(node) + "@" + node.name());
+        }
+        for (DemoNodeProcess node : liveNodes) {
+            Optional<DemoState> state = cluster.client(node).fetchState();
+            if (state.isEmpty()
+                    || !membersOf(state.get()).equals(names)
+                    || !tabsOf(state.get()).equals(expectedTabs)) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(true);
+    }
+
+    private static SortedSet<String> membersOf(DemoState state) {
+        return new TreeSet<>(
+                state.members().stream().map(DemoState.MemberView::name).toList());
+    }
+
+    private static SortedSet<String> tabsOf(DemoState state) {
+        return new TreeSet<>(state.present().stream()
+                .map(tab -> tab.name() + "@" + tab.node())
+                .toList());
+    }
+
+    private Optional<Boolean> checkAllShowClicks(List<DemoNodeProcess> nodes, long clicks) throws InterruptedException {
+        return agreedClickCount(nodes).filter(shown -> shown == clicks).map(shown -> true);
+    }
+
+    private Optional<Long> agreedClickCount(List<DemoNodeProcess> nodes) throws InterruptedException {
+        SortedSet<Long> shown = new TreeSet<>();
+        for (DemoNodeProcess node : nodes) {
+            Optional<DemoState> state = cluster.client(node).fetchState();
+            if (state.isEmpty()) {
+                return Optional.empty();
+            }
+            shown.add(state.get().clicks());
+        }
+        return shown.size() == 1 ? Optional.of(shown.first()) : Optional.empty();
+    }
+
+    private Optional<Boolean> checkFailoverComplete(
+            DemoNodeProcess killed, List<DemoNodeProcess> survivors, ClickRound failoverRound, long killedNanos)
+            throws InterruptedException {
+        Optional<DemoNodeProcess> owner = cluster.findVisitsOwner();
+        boolean isElsewhere = owner.isPresent() && !owner.get().name().equals(killed.name());
+        return isElsewhere && failoverRound.allAcknowledgedVisitSince(killedNanos, survivors)
+                ? Optional.of(true)
+                : Optional.empty();
+    }
+
+    private ClickRound clickFor(List<DemoNodeProcess> nodes, long millis) throws InterruptedException {
+        ClickRound round = startClicking(nodes);
+        TimeUnit.MILLISECONDS.sleep(millis);
+        return round;
+    }
+
+    private ClickRound startClicking(List<DemoNodeProcess> nodes) {
+        ClickRound round = new ClickRound(cluster);
+        rounds.add(round);
+        nodes.forEach(round::addClicker);
+        return round;
+    }
+
+    static String describe(DemoNodeProcess node) {
+        DemoNodeProcess.StartupInfo startupInfo = node.startupFuture().join();
+        return String.format(
+                Locale.ROOT,
+                "%s  pid %-7d  cluster %s  page %s  up in %.1f s",
+                node.name(),
+                node.pid(),
+                startupInfo.cluster(),
+                startupInfo.page(),
+                startupInfo.startupDuration().toMillis() / 1000.0);
+    }
+
+    private static String tabName(DemoNodeProcess node) {
+        return "tab of " + node.name();
+    }
+
+    private static double secondsSince(long nanos) {
+        return (System.nanoTime() - nanos) / 1e9;
+    }
+
+    private static <T> T await(String condition, long timeoutSeconds, Callable<Optional<T>> attempt) throws Exception {
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        while (System.nanoTime() - deadlineNanos < 0) {
+            Optional<T> result = attempt.call();
+            if (result.isPresent()) {
+                return result.get();
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+        throw new IllegalStateException("Timed out after " + timeoutSeconds + " s waiting until " + condition);
+    }
+}

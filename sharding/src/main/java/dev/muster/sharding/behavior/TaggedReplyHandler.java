@@ -1,0 +1,35 @@
+package dev.muster.sharding.behavior;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.Reminders;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the answers to stored messages that carry a tag. Workflows tag each message with the step that sent it. */
+public interface TaggedReplyHandler {
+    /**
+     * Called by the host once, before recovery.
+     *
+     * @param reminders returns the entity's stored reminders, or null if it never had any
+     */
+    void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders);
+
+    /**
+     * Checks that this release knows the tag.
+     *
+     * @throws ReleaseMismatchException if it does not; the answer is delivered again later
+     */
+    void requireKnownTag(String tag);
+
+    /**
+     * Returns the handler for a reply.
+     *
+     * @throws ReleaseMismatchException if the reply cannot be accepted now; it is delivered again later
+     */
+    Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
+
+    /** Handles the receiver's rejection. */
+    Effect<Void> onRejected(String tag, String reason);
+}

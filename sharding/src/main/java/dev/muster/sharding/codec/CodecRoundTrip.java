@@ -1,0 +1,56 @@
+package dev.muster.sharding.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import org.jspecify.annotations.Nullable;
+
+/** Requests and replies of an entity type whose handlers are not at hand, through the real encoding and back. */
+public final class CodecRoundTrip {
+    private CodecRoundTrip() {}
+
+    /** The request as an entity of a type would receive it. */
+    public static Object roundTripRequest(Class<?> entityClass, Object request) {
+        JavaType type = RequestTypes.resolveRequestType(request.getClass(), entityClass);
+        String description = WireNames.displayName(request.getClass());
+        Object received = roundTrip(type, request, description);
+        if (received == null) {
+            throw new AssertionError(description + " was decoded as null");
+        }
+        return received;
+    }
+
+    /** The request as it would travel. */
+    public static EncodedValue encodeRequest(Class<?> entityClass, Object request) {
+        Class<?> type = request.getClass();
+        TypeCodec codec =
+                new TypeCodec(RequestTypes.resolveRequestType(type, entityClass), WireNames.displayName(type));
+        return new EncodedValue(RequestTypes.wireName(type), codec.encode(request));
+    }
+
+    /** The same for an entity whose protocol is known. */
+    public static Object roundTripRequest(TypeProtocol protocol, Object request) {
+        EncodedValue encoded = protocol.encodeRequest(request);
+        MessageLimit.requireFitsConfiguredLimit(WireNames.displayName(request.getClass()), encoded.cbor());
+        return protocol.decodeRequest(encoded);
+    }
+
+    /** The reply of such an entity as its sender would receive it. */
+    public static @Nullable Object roundTripReply(TypeProtocol protocol, Class<?> request, @Nullable Object reply) {
+        Cbor encoded = protocol.encodeReply(request, reply);
+        MessageLimit.requireFitsConfiguredLimit("the reply to " + WireNames.displayName(request), encoded);
+        return protocol.decodeReply(request, encoded);
+    }
+
+    /** The reply to a request as its sender would receive it. */
+    public static @Nullable Object roundTripReply(Class<?> request, @Nullable Object reply) {
+        JavaType type = RequestTypes.resolveReplyType(WireCodec.typeFactory().constructType(request));
+        return roundTrip(type, reply, "the reply to " + WireNames.displayName(request));
+    }
+
+    private static @Nullable Object roundTrip(JavaType type, @Nullable Object value, String description) {
+        new SchemaDescriber(description).describe(type, description);
+        TypeCodec codec = new TypeCodec(type, description);
+        Cbor encoded = codec.encode(value);
+        MessageLimit.requireFitsConfiguredLimit(description, encoded);
+        return codec.decode(encoded);
+    }
+}

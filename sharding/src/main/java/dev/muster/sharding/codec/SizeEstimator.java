@@ -1,0 +1,90 @@
+package dev.muster.sharding.codec;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells values that fit any frame from those that may not: the former need not be encoded to know it. Only parts without a bound
+ * count, texts and large numbers. A request on the way inside a process so obeys the same limit as one that leaves it.
+ */
+public final class SizeEstimator {
+    /** In bytes; the smallest limit of a message is above it, with room for parts of fixed size. */
+    private static final int MAX_SMALL_BYTES = 2048;
+
+    private static final int MAX_BYTES_PER_CHAR = 3;
+
+    /** What is nested deeper may be too deep for a frame; {@link WireCodec#MAX_NESTING_DEPTH} is far above it. */
+    private static final int MAX_DEPTH = 20;
+
+    private static final ClassValue<List<Component>> VARIABLE_SIZE_COMPONENTS = new ClassValue<>() {
+        @Override
+        protected List<Component> computeValue(Class<?> type) {
+            return findVariableSizeComponents(type);
+        }
+    };
+
+    private SizeEstimator() {}
+
+    /** Whether a value that nobody can change surely fits. */
+    public static boolean isCertainlySmall(@Nullable Object value) {
+        return estimateBytes(value, 0) <= MAX_SMALL_BYTES;
+    }
+
+    private static long estimateBytes(@Nullable Object value, int depth) {
+        if (value instanceof String text) {
+            return (long) MAX_BYTES_PER_CHAR * text.length();
+        } else if (value instanceof BigInteger number) {
+            return number.bitLength() / Byte.SIZE;
+        } else if (value instanceof BigDecimal number) {
+            return number.unscaledValue().bitLength() / Byte.SIZE;
+        } else if (value instanceof URI uri) {
+            return (long) MAX_BYTES_PER_CHAR * uri.toString().length();
+        } else if (value instanceof Locale) {
+            return MAX_SMALL_BYTES + 1; // not every one can be encoded
+        } else if (value instanceof Optional<?> optional) {
+            return estimateBytes(optional.orElse(null), depth);
+        } else if (value == null || value instanceof Number) {
+            return 0;
+        } else if (Component.isRecordLike(value.getClass())) {
+            return depth == MAX_DEPTH ? MAX_SMALL_BYTES + 1 : estimateRecordBytes(value, depth + 1);
+        } else if (KotlinValueClass.isValueClass(value.getClass())) {
+            return estimateBytes(KotlinValueClass.of(value.getClass()).unwrap(value), depth);
+        }
+        return 0;
+    }
+
+    private static long estimateRecordBytes(Object record, int depth) {
+        long sum = 0;
+        for (Component component : VARIABLE_SIZE_COMPONENTS.get(record.getClass())) {
+            sum += estimateBytes(component.readValue(record), depth);
+        }
+        return sum;
+    }
+
+    /** The components that may be large, or have parts that may. */
+    private static List<Component> findVariableSizeComponents(Class<?> type) {
+        List<Component> components = new ArrayList<>();
+        for (Component component : Component.listOf(type)) {
+            Class<?> part = component.field().getType();
+            if (part == String.class
+                    || part == Object.class
+                    || part == URI.class
+                    || part == Locale.class
+                    || part == Optional.class
+                    || Number.class.isAssignableFrom(part)
+                    || Component.isRecordLike(part)
+                    || KotlinValueClass.isValueClass(part)
+                    || WireNames.isSealedHierarchy(part)
+                    || part.isInterface()) {
+                components.add(component);
+            }
+        }
+        return List.copyOf(components);
+    }
+}

@@ -1,0 +1,171 @@
+package dev.muster.sharding.codec;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.KeyDeserializer;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.deser.std.FromStringDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.StdSerializer;
+import dev.muster.membership.wire.Unicode;
+import java.io.IOException;
+import java.net.URI;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Currency;
+import java.util.IllformedLocaleException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** JDK values that travel as their standard text, wherever they stand: also as the keys of a map. */
+final class TextValueCodecs {
+    private static final int MAX_CHARS_IN_MESSAGE = 100;
+
+    /** {@code YearMonth} writes the year 12345 as it does not read it. */
+    private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("uuuu-MM", Locale.ROOT);
+
+    private static final List<TextFormat<?>> FORMATS = List.of(
+            usingToString(Instant.class, Instant::parse),
+            usingToString(Duration.class, Duration::parse),
+            usingToString(LocalDate.class, LocalDate::parse),
+            usingToString(LocalDateTime.class, LocalDateTime::parse),
+            usingToString(LocalTime.class, LocalTime::parse),
+            usingToString(OffsetDateTime.class, OffsetDateTime::parse),
+            usingToString(OffsetTime.class, OffsetTime::parse),
+            usingToString(ZonedDateTime.class, ZonedDateTime::parse),
+            usingToString(Year.class, text -> Year.of(Integer.parseInt(text))),
+            new TextFormat<>(YearMonth.class, YEAR_AND_MONTH::format, text -> YearMonth.parse(text, YEAR_AND_MONTH)),
+            usingToString(MonthDay.class, MonthDay::parse),
+            usingToString(Period.class, Period::parse),
+            usingToString(ZoneId.class, ZoneId::of),
+            usingToString(ZoneOffset.class, ZoneOffset::of),
+            usingToString(URI.class, URI::create),
+            usingToString(Currency.class, Currency::getInstance),
+            new TextFormat<>(Locale.class, TextValueCodecs::toLanguageTag, TextValueCodecs::parseLanguageTag));
+
+    private record TextFormat<T>(Class<T> type, Function<T, String> formatter, Function<String, T> parser) {}
+
+    private TextValueCodecs() {}
+
+    /** Their types. */
+    static Set<Class<?>> supportedTypes() {
+        return FORMATS.stream().map(TextFormat::type).collect(Collectors.toUnmodifiableSet());
+    }
+
+    static void registerAll(SimpleModule module) {
+        FORMATS.forEach(format -> register(module, format));
+    }
+
+    private static <T> TextFormat<T> usingToString(Class<T> type, Function<String, T> parser) {
+        return new TextFormat<>(type, Object::toString, parser);
+    }
+
+    /** A locale from the constructor may have anything in it. */
+    private static String toLanguageTag(Locale locale) {
+        String tag = locale.toLanguageTag();
+        if (!Locale.forLanguageTag(tag).equals(locale)) {
+            throw new IllegalArgumentException(
+                    "the locale [" + locale + "] has no language tag; make it with Locale.forLanguageTag");
+        }
+        return tag;
+    }
+
+    private static Locale parseLanguageTag(String tag) {
+        new Locale.Builder().setLanguageTag(tag); // forLanguageTag passes over what is wrong
+        return Locale.forLanguageTag(tag);
+    }
+
+    private static <T> void register(SimpleModule module, TextFormat<T> format) {
+        module.addSerializer(new TextSerializer<>(format, false));
+        module.addKeySerializer(format.type(), new TextSerializer<>(format, true));
+        module.addDeserializer(format.type(), new TextDeserializer<>(format));
+        module.addKeyDeserializer(format.type(), new KeyDeserializer() {
+            @Override
+            public Object deserializeKey(String key, DeserializationContext context) throws IOException {
+                return parse(format, key, context);
+            }
+        });
+    }
+
+    private static <T> T parse(TextFormat<T> format, String stored, DeserializationContext context) throws IOException {
+        try {
+            return format.parser().apply(stored);
+        } catch (DateTimeException | IllegalArgumentException | IllformedLocaleException malformed) {
+            String component = context.getParser().currentName();
+            String abbreviated = Unicode.abbreviate(stored, MAX_CHARS_IN_MESSAGE);
+            throw JsonMappingException.from(
+                    context.getParser(),
+                    (component == null || component.equals(stored) ? "" : component + " is ") + "[" + abbreviated
+                            + "], which is no " + format.type().getSimpleName(),
+                    malformed);
+        }
+    }
+
+    private static final class TextSerializer<T> extends StdSerializer<T> {
+        private static final long serialVersionUID = 1L;
+
+        private final transient TextFormat<T> format;
+        private final boolean isKey;
+
+        TextSerializer(TextFormat<T> format, boolean isKey) {
+            super(format.type());
+            this.format = format;
+            this.isKey = isKey;
+        }
+
+        @Override
+        public void serialize(T value, JsonGenerator out, SerializerProvider provider) throws IOException {
+            String written;
+            try {
+                written = format.formatter().apply(value);
+            } catch (IllegalArgumentException unwritable) {
+                throw JsonMappingException.from(out, unwritable.getMessage(), unwritable);
+            }
+            if (isKey) {
+                out.writeFieldName(written);
+            } else {
+                out.writeString(written);
+            }
+        }
+    }
+
+    private static final class TextDeserializer<T> extends FromStringDeserializer<T> {
+        private static final long serialVersionUID = 1L;
+
+        private final transient TextFormat<T> format;
+
+        TextDeserializer(TextFormat<T> format) {
+            super(format.type());
+            this.format = format;
+        }
+
+        @Override
+        protected T _deserialize(String stored, DeserializationContext context) throws IOException {
+            return parse(format, stored, context);
+        }
+
+        /** There is a URI without a letter. */
+        @Override
+        protected Object _deserializeFromEmptyString(DeserializationContext context) throws IOException {
+            return parse(format, "", context);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package dev.muster.sharding.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import java.io.IOException;
+
+/**
+ * Passes over a component that this release does not know only if its value says nothing: null, false, zero, or empty. Jackson calls it for unknown
+ * components only.
+ */
+final class UnknownComponentHandler extends DeserializationProblemHandler {
+    @Override
+    public boolean handleUnknownProperty(
+            DeserializationContext context, JsonParser in, JsonDeserializer<?> deserializer, Object bean, String name)
+            throws IOException {
+        if (hasNonEmptyValue(in)) {
+            Class<?> type = bean instanceof Class<?> beanClass ? beanClass : bean.getClass();
+            throw MismatchedInputException.from(
+                    in, type, WireNames.displayName(type) + " has no component [" + name + "], which has a value");
+        }
+        return true;
+    }
+
+    /** Whether a value says something; one that does not has been read to its end. */
+    private static boolean hasNonEmptyValue(JsonParser in) throws IOException {
+        return switch (in.currentToken()) {
+            case VALUE_NULL, VALUE_FALSE -> false;
+            case VALUE_STRING -> !in.getText().isEmpty();
+            case VALUE_NUMBER_INT -> in.getBigIntegerValue().signum() != 0;
+            case VALUE_NUMBER_FLOAT -> in.isNaN() || in.getDecimalValue().signum() != 0;
+            case VALUE_EMBEDDED_OBJECT -> in.getBinaryValue().length > 0;
+            case START_ARRAY -> in.nextToken() != JsonToken.END_ARRAY;
+            case START_OBJECT -> in.nextToken() != JsonToken.END_OBJECT;
+            default -> true;
+        };
+    }
+}

@@ -1,0 +1,45 @@
+package dev.muster.sharding.delivery;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.WireFields;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reply to a stored message whose {@code onReply} or {@code onRejected} handler has to wait, because it erases the
+ * entity while other messages are in flight. The reply is stored as a reminder and the message is settled in the same
+ * write, so the messages behind it can leave.
+ *
+ * <p>The reminder's request has the empty name, which no user request can have. An earlier release keeps such a
+ * reminder and logs that it cannot read it.
+ */
+public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) {
+    private static final int VERSION = 1;
+
+    public Reminder toReminder(long dueMillis) {
+        FrameWriter out = new FrameWriter(VERSION).writeVarint(message.number()).writeString(message.tag());
+        WireFields.write(message.to(), out);
+        WireFields.write(message.message(), out);
+        WireFields.write(answer, out);
+        EncodedValue request = new EncodedValue("", new Cbor(out.toBytes()));
+        return new Reminder("muster-reply-" + message.number(), dueMillis, request, "", message.trace());
+    }
+
+    /** Returns null for an ordinary reminder. */
+    public static @Nullable DeferredOutboxReply fromReminder(Reminder reminder) {
+        if (!reminder.request().name().isEmpty()) {
+            return null;
+        }
+        FrameReader in = new FrameReader(reminder.request().cbor().bytes(), VERSION);
+        long number = in.readVarint();
+        String tag = WireFields.readName(in);
+        OutgoingMessage message = new OutgoingMessage(
+                number, WireFields.readEntityName(in), WireFields.readEncoded(in), tag, reminder.trace());
+        return new DeferredOutboxReply(message, WireFields.readReply(in));
+    }
+}

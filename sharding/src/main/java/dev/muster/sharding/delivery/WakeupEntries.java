@@ -1,0 +1,39 @@
+package dev.muster.sharding.delivery;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.sharding.codec.Envelope;
+import dev.muster.sharding.request.WireFields;
+import java.util.List;
+
+/** An entry in the journal: when entities of a shard are to come into memory, in place of what was said before. */
+public record WakeupEntries(String entityType, List<Entry> entries) implements Envelope {
+    private static final int MAX_ENTRIES = 10_000_000;
+    private static final int MIN_ENTRY_BYTES = 2;
+
+    /**
+     * One of them.
+     *
+     * @param wakeupMillis {@link WakeupSchedule#NEVER} if it need not come
+     */
+    public record Entry(String entityId, long wakeupMillis) {}
+
+    public WakeupEntries {
+        entries = List.copyOf(entries);
+    }
+
+    public void write(FrameWriter out) {
+        out.writeString(entityType).writeVarint(entries.size());
+        entries.forEach(entry -> out.writeString(entry.entityId()).writeZigzag(entry.wakeupMillis()));
+    }
+
+    public static WakeupEntries read(FrameReader in) {
+        String entityType = WireFields.readName(in);
+        List<Entry> entries = WireFields.readList(
+                in,
+                MAX_ENTRIES,
+                MIN_ENTRY_BYTES,
+                reader -> new Entry(WireFields.readName(reader), reader.readZigzag()));
+        return new WakeupEntries(entityType, entries);
+    }
+}

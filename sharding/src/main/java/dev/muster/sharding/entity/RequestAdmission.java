@@ -1,0 +1,112 @@
+package dev.muster.sharding.entity;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.behavior.DeliveryTracker;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.ShardingStats;
+import dev.muster.sharding.delivery.Outbox;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.SettlementQueryKey;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
+ * duplicates from the ledger. There is one for each entity type; thread safe.
+ */
+final class RequestAdmission {
+    private final EntityTypeContext typeContext;
+    private final ShardingStats counters;
+    private final RequestRejector rejector;
+
+    RequestAdmission(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
+        this.typeContext = typeContext;
+        this.counters = counters;
+        this.rejector = rejector;
+    }
+
+    /** The request as the code of an entity in memory gets it; null when it needs no handler or cannot have one now, and has been answered. */
+    @Nullable
+    Object admit(RequestDelivery delivery, EntityInstance instance) {
+        if (!instance.hasLease()) {
+            rejector.rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+            return null;
+        }
+        if (delivery.key() instanceof SettlementQueryKey key) {
+            DeliveryTracker tracker = instance.trackerIfPresent();
+            if (tracker == null || tracker.isSettled(key)) {
+                delivery.replyTo().fail(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED);
+            } else {
+                delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
+            }
+            return null;
+        }
+        String overloadReason = instance.behavior().overloadReason();
+        if (overloadReason != null) {
+            counters.overloads.increment();
+            delivery.replyTo().fail(ReplyStatus.OVERLOADED, overloadReason);
+            return null;
+        }
+        Object request = delivery.request() instanceof EncodedValue encoded
+                ? decodeOrReject(delivery, encoded)
+                : delivery.request();
+        if (request == null || delivery.key() == null) {
+            return request;
+        }
+        if (!typeContext.features().supportsStoredReplies()) {
+            RequestRejector.rejectUntilRolloutEnds(
+                    delivery, new ReleaseMismatchException("a member runs a release that does not support once(...)"));
+            return null;
+        }
+        return instance.getOrCreateTracker().tryAnswerWithoutHandler(delivery, request, System.currentTimeMillis())
+                ? null
+                : request;
+    }
+
+    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded) {
+        try {
+            return typeContext.protocol().decodeRequest(encoded);
+        } catch (ReleaseMismatchException unknown) {
+            RequestRejector.rejectUntilRolloutEnds(delivery, unknown);
+        } catch (UnserializableMessage malformed) {
+            if (typeContext.rollout().isInProgress()) { // the other release's constructor has taken it
+                RequestRejector.rejectUntilRolloutEnds(
+                        delivery, new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed));
+            } else {
+                counters.unserializableMessages.increment();
+                delivery.replyTo().fail(ReplyStatus.UNSERIALIZABLE, RequestRejector.describeFailure(malformed));
+            }
+        } catch (Throwable thrown) { // A request's constructor and an upcast are user code.
+            counters.unserializableMessages.increment();
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.UNSERIALIZABLE,
+                            delivery.label() + " failed to decode the request: "
+                                    + RequestRejector.describeFailure(thrown));
+        }
+        return null;
+    }
+
+    /** Returns whether a new stored message may be handled now. If not, its sender has been told to retry. */
+    boolean admitOutboxMessage(
+            RequestDelivery delivery, OutboxMessageKey key, Activation activation, DeliveryTracker tracker) {
+        Outbox outbox = tracker.outbox();
+        // With unanswered messages of its own, the entity could be blocking the receiver that it is waiting for.
+        if (activation.isWaitingToErase() && (outbox == null || outbox.unansweredCount() == 0)) {
+            tracker.clearCurrentInput();
+            delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
+            return false;
+        }
+        if (!activation.admitMessageAttempt(key)) {
+            tracker.clearCurrentInput();
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.OVERLOADED,
+                            delivery.label() + " has failed on this message before and has just restarted");
+            return false;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,85 @@
+package dev.muster.sharding.observation;
+
+import dev.muster.sharding.observation.EntityStep.Kind;
+import org.jspecify.annotations.Nullable;
+
+/** Begins the activities of one entity type. Each is null if it is neither timed nor part of a trace, as most are. Thread safe. */
+public final class EntityTypeObserver {
+    /** Of each kind of step. */
+    private static final int MAX_TIMED_PER_SECOND = 20_000;
+
+    private final Observers observers;
+    private final String entityType;
+    private final AdaptiveSampler askSampler = new AdaptiveSampler(1, MAX_TIMED_PER_SECOND);
+    private final AdaptiveSampler handleSampler = new AdaptiveSampler(1, MAX_TIMED_PER_SECOND);
+    private final AdaptiveSampler recoverySampler = new AdaptiveSampler(1, MAX_TIMED_PER_SECOND);
+
+    EntityTypeObserver(Observers observers, String entityType) {
+        this.observers = observers;
+        this.entityType = entityType;
+    }
+
+    /** This thread asks an entity. */
+    public @Nullable ObservedActivity startAsk(String entityId, Class<?> requestClass) {
+        return startSenderActivity(Kind.ASK, entityId, requestClass, nextSampleWeight(askSampler));
+    }
+
+    /** This thread tells an entity something; returns the trace context that goes with it. */
+    public String traceTell(String entityId, Class<?> requestClass) {
+        ObservedActivity activity = startSenderActivity(Kind.TELL, entityId, requestClass, 0);
+        if (activity == null) {
+            return TraceContext.NONE;
+        }
+        activity.end(EntityStep.Result.SUCCESS, null);
+        return activity.traceContext();
+    }
+
+    /** An entity takes a request that came with a trace context. */
+    public @Nullable ObservedActivity startHandling(String entityId, Class<?> requestClass, String traceContext) {
+        return startReceiverActivity(
+                Kind.HANDLE, entityId, requestClass, nextSampleWeight(handleSampler), traceContext);
+    }
+
+    /** An entity is read from the store, because of a request that came with a trace context. */
+    public @Nullable ObservedActivity startRecovery(String entityId, String traceContext) {
+        return startReceiverActivity(Kind.RECOVER, entityId, null, nextSampleWeight(recoverySampler), traceContext);
+    }
+
+    /** A shard has been handed off, or that has been given up. */
+    public void recordHandOff(EntityStep.Result result, long durationNanos) {
+        observers.record(
+                new EntityStep(Kind.HAND_OFF, entityType, "", ""), result, durationNanos, StepRecorder.NO_SIZE, 1);
+    }
+
+    void adaptSamplingRates(long elapsedNanos) {
+        askSampler.adaptToLoad(elapsedNanos);
+        handleSampler.adaptToLoad(elapsedNanos);
+        recoverySampler.adaptToLoad(elapsedNanos);
+    }
+
+    private int nextSampleWeight(AdaptiveSampler sampler) {
+        return observers.isTiming() ? sampler.nextSampleWeight() : 0;
+    }
+
+    private @Nullable ObservedActivity startSenderActivity(
+            Kind kind, String entityId, Class<?> requestClass, int weight) {
+        Tracer tracer = observers.isInTrace() ? observers.tracer() : null;
+        if (weight == 0 && tracer == null) {
+            return null;
+        }
+        EntityStep step = new EntityStep(kind, entityType, entityId, requestClass.getSimpleName());
+        return new ObservedActivity(observers, step, weight, () -> tracer == null ? null : tracer.startSpan(step));
+    }
+
+    private @Nullable ObservedActivity startReceiverActivity(
+            Kind kind, String entityId, @Nullable Class<?> requestClass, int weight, String traceContext) {
+        Tracer tracer = traceContext.isEmpty() ? null : observers.tracer();
+        if (weight == 0 && tracer == null) {
+            return null;
+        }
+        EntityStep step =
+                new EntityStep(kind, entityType, entityId, requestClass == null ? "" : requestClass.getSimpleName());
+        return new ObservedActivity(
+                observers, step, weight, () -> tracer == null ? null : tracer.startSpanFromContext(step, traceContext));
+    }
+}

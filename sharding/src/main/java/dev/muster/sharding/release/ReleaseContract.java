@@ -1,0 +1,367 @@
+package dev.muster.sharding.release;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.codec.OtherRelease;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.schema.Incompatibility;
+import dev.muster.sharding.schema.SchemaComparison;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * In which forms entities are stored, as the store itself says: whatever is written must be readable by the release that it names. Immutable.
+ *
+ * <p>A node reads it before it joins. A release that would lose something is refused. One that differs writes only what the contract can read, until
+ * all members are of that release; then the contract is {@linkplain #settleTo settled} anew.
+ *
+ * @param types by the name of the entity type
+ * @param steps by the name of the workflow; only for a warning, so a release that does not know them may drop them
+ * @param absentTypes the types that the contract's release does not host: those that a newer release is introducing, and those that were dropped
+ * @param joinedReleases the protocols of the other releases that have joined since the contract was settled, by protocol hash. Members check the
+ *     requests that they store against these. An older version of Muster drops this and {@code absentTypes} when it rewrites the contract
+ */
+@Pure
+public record ReleaseContract(
+        SortedMap<String, TypeContract> types,
+        SortedMap<String, WorkflowStepHistory> steps,
+        SortedSet<String> absentTypes,
+        SortedMap<String, List<String>> joinedReleases) {
+    /** Of a store that says nothing yet. */
+    public static final ReleaseContract EMPTY = new ReleaseContract(Collections.emptySortedMap());
+
+    /** A type that shares so much of its lines with a missing one has probably been renamed. */
+    private static final double RENAME_SIMILARITY_THRESHOLD = 0.5;
+
+    public ReleaseContract {
+        types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
+        steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
+        absentTypes = Collections.unmodifiableSortedSet(new TreeSet<>(absentTypes));
+        joinedReleases = Collections.unmodifiableSortedMap(new TreeMap<>(joinedReleases));
+    }
+
+    /** One that knows no steps. */
+    public ReleaseContract(SortedMap<String, TypeContract> types) {
+        this(types, Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedMap());
+    }
+
+    /**
+     * For one entity type.
+     *
+     * @param currentLines the protocol that must be able to read what is written
+     * @param legacyLines what releases before it have stored in another form, which may still be there
+     * @param hasOtherRelease whether another release serves, or has served since
+     */
+    public record TypeContract(List<String> currentLines, List<List<String>> legacyLines, boolean hasOtherRelease) {
+        public TypeContract {
+            currentLines = List.copyOf(currentLines);
+            legacyLines = List.copyOf(legacyLines);
+        }
+
+        TypeContract withOtherRelease() {
+            return new TypeContract(currentLines, legacyLines, true);
+        }
+
+        /** What replaces this once all members have these lines. */
+        TypeContract settleTo(List<String> lines) {
+            if (currentLines.equals(lines)) {
+                return new TypeContract(currentLines, legacyLines, false);
+            }
+            List<String> stored = storedLines(currentLines);
+            List<List<String>> all = new ArrayList<>(legacyLines);
+            if (!stored.equals(storedLines(lines)) && !all.contains(stored)) {
+                all.add(stored);
+            }
+            return new TypeContract(lines, all, false);
+        }
+
+        private static List<String> storedLines(List<String> lines) {
+            return EntitySchema.parse(lines).values().stream()
+                    .flatMap(schema -> schema.storedDataLines().stream())
+                    .toList();
+        }
+    }
+
+    /** Why entities of these types must not be served from this store, a sentence each; none if nothing would be lost. */
+    public List<String> findDataLosses(Collection<TypeProtocol> protocols) {
+        List<String> losses = new ArrayList<>();
+        for (TypeProtocol protocol : protocols) {
+            TypeContract typeContract = types.get(protocol.name());
+            if (typeContract == null) {
+                findProbableRename(protocol, protocols).ifPresent(losses::add);
+            } else {
+                Set<String> problems = new LinkedHashSet<>();
+                findLossesFrom(typeContract.currentLines(), protocol, protocol.explicitNames()::contains)
+                        .forEach(problems::add);
+                typeContract
+                        .legacyLines()
+                        .forEach(oldLines ->
+                                findLossesFrom(oldLines, protocol, name -> true).forEach(problems::add));
+                losses.addAll(problems);
+            }
+        }
+        return losses;
+    }
+
+    /** Which steps stored workflows of these types may be at, or have to undo, though they are gone; a sentence for each type. */
+    List<String> findMissingSteps(Collection<TypeProtocol> protocols) {
+        List<String> problems = new ArrayList<>();
+        for (TypeProtocol protocol : protocols) {
+            List<String> missing = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY)
+                    .findMissingIn(protocol.steps());
+            if (!missing.isEmpty()) {
+                problems.add(protocol.name() + ": this release does not have the steps " + missing
+                        + " of the previous release; workflows that are at one of them, or must compensate "
+                        + "one, are stuck until a release restores the step or an operator skips it");
+            }
+        }
+        return problems;
+    }
+
+    private static List<String> findLossesFrom(
+            List<String> lines, TypeProtocol protocol, Predicate<String> isExplicitName) {
+        EntitySchema writer = EntitySchema.parse(lines).get(protocol.name());
+        return writer == null
+                ? List.of()
+                : new SchemaComparison(writer, protocol.schema(), isExplicitName)
+                        .compareStoredData().stream()
+                                .map(Incompatibility::toString)
+                                .map(finding -> protocol.name() + ": " + finding)
+                                .toList();
+    }
+
+    /** An unknown type that looks like one that is gone. */
+    private Optional<String> findProbableRename(TypeProtocol protocol, Collection<TypeProtocol> all) {
+        if (protocol.hasExplicitName() || !protocol.schema().isPersistent()) {
+            return Optional.empty();
+        }
+        Set<String> known = new HashSet<>(all.stream().map(TypeProtocol::name).toList());
+        return types.entrySet().stream()
+                .filter(type -> !known.contains(type.getKey()))
+                .filter(type -> isSimilar(
+                        type.getKey(),
+                        type.getValue().currentLines(),
+                        protocol.name(),
+                        protocol.schema().lines()))
+                .map(type -> protocol.name() + " is new, and looks like " + type.getKey()
+                        + ", whose entities are stored and would not be found; if it was renamed, write @Wire(\""
+                        + type.getKey() + "\") on the class; if not, write @Wire(\"" + protocol.name() + "\") there")
+                .findFirst();
+    }
+
+    private static boolean isSimilar(String name, List<String> lines, String otherName, List<String> otherLines) {
+        Set<String> common = stripTypeName(name, lines);
+        common.retainAll(stripTypeName(otherName, otherLines));
+        return common.size() >= RENAME_SIMILARITY_THRESHOLD * Math.min(lines.size(), otherLines.size());
+    }
+
+    private static Set<String> stripTypeName(String typeName, List<String> lines) {
+        return new HashSet<>(
+                lines.stream().map(line -> line.substring(typeName.length())).toList());
+    }
+
+    /** The same once these types are served, by members that may not be the only ones. */
+    public ReleaseContract withJoinedTypes(Collection<TypeProtocol> protocols) {
+        SortedMap<String, WorkflowStepHistory> nextSteps = new TreeMap<>(steps);
+        SortedMap<String, TypeContract> next = new TreeMap<>(types);
+        SortedSet<String> nextAbsent = new TreeSet<>(absentTypes);
+        for (TypeProtocol protocol : persistentOnly(protocols)) {
+            if (!types.isEmpty() && !types.containsKey(protocol.name())) {
+                nextAbsent.add(protocol.name());
+            }
+            List<String> lines = protocol.schema().lines();
+            next.merge(
+                    protocol.name(),
+                    new TypeContract(lines, List.of(), false),
+                    (typeContract, own) ->
+                            typeContract.currentLines().equals(lines) ? typeContract : typeContract.withOtherRelease());
+            WorkflowStepHistory before = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY);
+            if (!protocol.steps().isEmpty()) {
+                nextSteps.put(protocol.name(), before.withJoinedRelease(protocol.steps()));
+            }
+        }
+        return new ReleaseContract(next, nextSteps, nextAbsent, joinedReleases);
+    }
+
+    /** Adds the protocol of a joining release, unless it is the contract's own. */
+    ReleaseContract withJoinedRelease(String protocolHash, Collection<TypeProtocol> protocols) {
+        if (isSettledFor(protocols)) {
+            return this;
+        }
+        SortedMap<String, List<String>> next = new TreeMap<>(joinedReleases);
+        next.put(protocolHash, linesOf(schemasOf(protocols)));
+        return new ReleaseContract(types, steps, absentTypes, next);
+    }
+
+    /** Whether these are exactly the stored types of the contract's release, in the same forms. */
+    boolean isSettledFor(Collection<TypeProtocol> protocols) {
+        return linesOf(hostedSchemas()).equals(linesOf(schemasOf(protocols)));
+    }
+
+    /**
+     * The releases that have to read the requests that a node with these types stores: the contract's own, which may come back, and those of the
+     * current members.
+     *
+     * @param memberHashes the protocol hashes of the members that differ from this node
+     */
+    List<OtherRelease> otherReleases(Collection<TypeProtocol> protocols, Collection<String> memberHashes) {
+        SortedMap<String, EntitySchema> own = schemasOf(protocols);
+        List<OtherRelease> others = new ArrayList<>();
+        if (!isSettledFor(protocols)) {
+            others.add(new OtherRelease(own, hostedSchemas()));
+        }
+        joinedReleases.forEach((hash, lines) -> {
+            if (memberHashes.contains(hash)) {
+                others.add(new OtherRelease(own, EntitySchema.parse(lines)));
+            }
+        });
+        return others;
+    }
+
+    /**
+     * The protocols in which pending requests to a type may have been stored. Every release stores only what the contract's release can read, but
+     * that says nothing about an absent type, so for such a type each release that has joined counts.
+     */
+    public List<EntitySchema> requestWriterSchemas(String typeName) {
+        List<EntitySchema> writers =
+                new ArrayList<>(readerSchema(typeName).stream().toList());
+        if (absentTypes.contains(typeName)) {
+            joinedReleases.values().stream()
+                    .map(lines -> EntitySchema.parse(lines).get(typeName))
+                    .filter(Objects::nonNull)
+                    .forEach(writers::add);
+        }
+        return writers;
+    }
+
+    /** The stored types of the contract's release. */
+    private SortedMap<String, EntitySchema> hostedSchemas() {
+        return EntitySchema.parse(types.entrySet().stream()
+                .filter(type -> !absentTypes.contains(type.getKey()))
+                .flatMap(type -> type.getValue().currentLines().stream())
+                .toList());
+    }
+
+    private static SortedMap<String, EntitySchema> schemasOf(Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> schemas = new TreeMap<>();
+        persistentOnly(protocols).forEach(protocol -> schemas.put(protocol.name(), protocol.schema()));
+        return schemas;
+    }
+
+    private static List<String> linesOf(SortedMap<String, EntitySchema> types) {
+        return types.values().stream()
+                .flatMap(schema -> schema.lines().stream())
+                .toList();
+    }
+
+    /** The same once all members serve these types in the same form. */
+    public ReleaseContract settleTo(Collection<TypeProtocol> protocols) {
+        SortedMap<String, TypeContract> next = new TreeMap<>(types);
+        for (TypeProtocol protocol : persistentOnly(protocols)) {
+            List<String> lines = protocol.schema().lines();
+            next.compute(
+                    protocol.name(),
+                    (name, typeContract) -> typeContract == null
+                            ? new TypeContract(lines, List.of(), false)
+                            : typeContract.settleTo(lines));
+        }
+        SortedSet<String> nextAbsent = new TreeSet<>(next.keySet());
+        nextAbsent.removeAll(schemasOf(protocols).keySet());
+        return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap());
+    }
+
+    private static List<TypeProtocol> persistentOnly(Collection<TypeProtocol> protocols) {
+        return protocols.stream()
+                .filter(protocol -> protocol.schema().isPersistent())
+                .toList();
+    }
+
+    /** What must be able to read what entities of a type write; none if the contract does not know the type. */
+    public Optional<EntitySchema> readerSchema(String typeName) {
+        return Optional.ofNullable(types.get(typeName))
+                .flatMap(typeContract -> Optional.ofNullable(
+                        EntitySchema.parse(typeContract.currentLines()).get(typeName)));
+    }
+
+    /**
+     * As lines of text: what is present begins with {@code =}, what the n-th former release has stored with n and a blank, steps with {@code >},
+     * an absent type with {@code -}, and the protocol of a joined release with {@code +} and its hash.
+     */
+    public List<String> toText() {
+        List<String> text = new ArrayList<>();
+        for (Map.Entry<String, TypeContract> type : types.entrySet()) {
+            TypeContract typeContract = type.getValue();
+            typeContract.currentLines().forEach(line -> text.add("= " + line));
+            for (int number = 0; number < typeContract.legacyLines().size(); number++) {
+                String marker = number + " ";
+                typeContract.legacyLines().get(number).forEach(line -> text.add(marker + line));
+            }
+            if (typeContract.hasOtherRelease()) {
+                text.add("? " + type.getKey());
+            }
+        }
+        steps.forEach((name, names) -> text.add("> " + name + " " + names.toText()));
+        absentTypes.forEach(name -> text.add("- " + name));
+        joinedReleases.forEach((hash, lines) -> lines.forEach(line -> text.add("+" + hash + " " + line)));
+        return text;
+    }
+
+    /** Reads what {@link #toText} makes; passes over what a later release may have added. */
+    public static ReleaseContract parse(List<String> text) {
+        SortedMap<String, List<String>> currentLines = new TreeMap<>();
+        SortedMap<String, SortedMap<Integer, List<String>>> legacyLines = new TreeMap<>();
+        Set<String> typesWithOtherRelease = new HashSet<>();
+        SortedMap<String, WorkflowStepHistory> steps = new TreeMap<>();
+        SortedSet<String> absentTypes = new TreeSet<>();
+        SortedMap<String, List<String>> joinedReleases = new TreeMap<>();
+        for (String line : text) {
+            int space = line.indexOf(' ');
+            String marker = line.substring(0, Math.max(0, space));
+            String rest = line.substring(space + 1);
+            String typeName = rest.split(" ", 2)[0];
+            if (marker.equals("=")) {
+                currentLines
+                        .computeIfAbsent(typeName, name -> new ArrayList<>())
+                        .add(rest);
+            } else if (marker.equals("?")) {
+                typesWithOtherRelease.add(typeName);
+            } else if (marker.equals("-")) {
+                absentTypes.add(typeName);
+            } else if (marker.startsWith("+")) {
+                joinedReleases
+                        .computeIfAbsent(marker.substring(1), hash -> new ArrayList<>())
+                        .add(rest);
+            } else if (marker.equals(">")) {
+                steps.put(typeName, WorkflowStepHistory.parse(rest.substring(typeName.length() + 1)));
+            } else if (marker.matches("\\d{1,9}")) {
+                legacyLines
+                        .computeIfAbsent(typeName, name -> new TreeMap<>())
+                        .computeIfAbsent(Integer.parseInt(marker), number -> new ArrayList<>())
+                        .add(rest);
+            }
+        }
+        SortedMap<String, TypeContract> types = new TreeMap<>();
+        currentLines.forEach((name, lines) -> types.put(
+                name,
+                new TypeContract(
+                        lines,
+                        new ArrayList<>(legacyLines
+                                .getOrDefault(name, Collections.emptySortedMap())
+                                .values()),
+                        typesWithOtherRelease.contains(name))));
+        return new ReleaseContract(types, steps, absentTypes, joinedReleases);
+    }
+}

@@ -1,0 +1,49 @@
+package dev.muster.sharding.request;
+
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.Envelope;
+import dev.muster.sharding.codec.MessageLimit;
+import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.WireNames;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** What came of a request: a value when it succeeded, otherwise a sentence. */
+public record EncodedReply(ReplyStatus status, String text, Cbor value) implements Envelope {
+    private static final int MAX_TEXT_LENGTH = 2000;
+
+    public EncodedReply {
+        text = Unicode.truncate(text, MAX_TEXT_LENGTH);
+    }
+
+    public static EncodedReply success(Cbor value) {
+        return new EncodedReply(ReplyStatus.SUCCESS, "", value);
+    }
+
+    public static EncodedReply failure(ReplyStatus status, String text) {
+        return new EncodedReply(status, text, Cbor.EMPTY);
+    }
+
+    /** The reply to a request as it travels to who takes messages up to a limit; a failure when it cannot be encoded. */
+    public static EncodedReply encode(
+            ProtocolRegistry protocols,
+            TypeProtocol protocol,
+            Class<?> request,
+            @Nullable Object value,
+            Supplier<MessageLimit> receiverLimit) {
+        try {
+            Cbor encoded = protocol.encodeReply(request, value);
+            if (!protocols.fitsEveryNodeLimit(encoded)) {
+                String description = "the reply to " + WireNames.displayName(request);
+                protocols.messageLimit().requireFits(description, encoded);
+                receiverLimit.get().requireFits(description, encoded);
+            }
+            return success(encoded);
+        } catch (UnserializableMessage unserializable) {
+            return failure(ReplyStatus.UNSERIALIZABLE, String.valueOf(unserializable.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package dev.muster.sharding.request;
+
+import dev.muster.membership.NodeId;
+import org.jspecify.annotations.Nullable;
+
+/** Stands for whoever has told something: takes any answer and drops it, and gets back only what cannot be done yet. */
+public interface OneWayReplyTo extends ReplyTo {
+    @Override
+    default long correlationId() {
+        return 0;
+    }
+
+    @Override
+    default long remainingMillis() {
+        return -1;
+    }
+
+    @Override
+    default void markSentTo(NodeId node) {}
+
+    @Override
+    default boolean isOneWay() {
+        return true;
+    }
+
+    @Override
+    default boolean isFinished() {
+        return false;
+    }
+
+    @Override
+    default void reply(Class<?> request, @Nullable Object value) {}
+
+    @Override
+    default void replyEncoded(EncodedReply answer) {}
+
+    @Override
+    default void fail(ReplyStatus status, String text) {}
+}

@@ -1,0 +1,93 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.request.WireFields;
+import dev.muster.sharding.routing.ControlMessage.DrainShard;
+import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
+import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.routing.ControlMessage.PrepareHandOff;
+import dev.muster.sharding.routing.ControlMessage.ShardLocated;
+import dev.muster.sharding.routing.ControlMessage.ShardReleased;
+import java.util.List;
+
+/** What nodes tell each other about the owners of shards, as frames. */
+final class ControlMessageCodec {
+    private static final int MAX_SHARDS = 65_536;
+
+    private ControlMessageCodec() {}
+
+    static String manifest(ControlMessage control) {
+        if (control instanceof LocateShard) {
+            return "OB";
+        } else if (control instanceof ShardLocated) {
+            return "OO";
+        } else if (control instanceof DrainShard) {
+            return "OC";
+        } else if (control instanceof ShardReleased) {
+            return "OR";
+        } else if (control instanceof PrepareHandOff) {
+            return "HP";
+        } else if (control instanceof HandOffPrepared) {
+            return "HD";
+        } else if (control instanceof HandOffWithdrawn) {
+            return "HW";
+        }
+        throw new AssertionError("unhandled " + control);
+    }
+
+    static void write(ControlMessage control, FrameWriter out) {
+        out.writeString(control.type());
+        if (control instanceof LocateShard locate) {
+            out.writeVarint(locate.shard()).writeVarint(locate.attempt()).writeNode(locate.from());
+        } else if (control instanceof ShardLocated located) {
+            out.writeVarint(located.shard())
+                    .writeVarint(located.attempt())
+                    .writeNode(located.owner())
+                    .writeVarint(located.epoch());
+        } else if (control instanceof DrainShard drain) {
+            out.writeVarint(drain.shard())
+                    .writeNode(drain.owner())
+                    .writeVarint(drain.epoch())
+                    .writeVarint(drain.round());
+        } else if (control instanceof ShardReleased released) {
+            out.writeVarint(released.shard()).writeNode(released.owner()).writeVarint(released.epoch());
+        } else if (control instanceof PrepareHandOff prepare) {
+            writeShards(prepare.shards(), out).writeVarint(prepare.round());
+        } else if (control instanceof HandOffPrepared prepared) {
+            writeShards(prepared.shards(), out).writeVarint(prepared.round());
+        } else if (control instanceof HandOffWithdrawn withdrawn) {
+            writeShards(withdrawn.shards(), out).writeVarint(withdrawn.round());
+        } else {
+            throw new AssertionError("unhandled " + control);
+        }
+    }
+
+    static ControlMessage read(FrameReader in, String manifest) {
+        String type = WireFields.readName(in);
+        return switch (manifest) {
+            case "OB" -> new LocateShard(type, WireFields.readShard(in), in.readVarint(), in.readNode());
+            case "OO" ->
+                new ShardLocated(type, WireFields.readShard(in), in.readVarint(), in.readNode(), in.readVarint());
+            case "OC" ->
+                new DrainShard(type, WireFields.readShard(in), in.readNode(), in.readVarint(), in.readVarint());
+            case "OR" -> new ShardReleased(type, WireFields.readShard(in), in.readNode(), in.readVarint());
+            case "HP" -> new PrepareHandOff(type, readShards(in), in.readVarint());
+            case "HD" -> new HandOffPrepared(type, readShards(in), in.readVarint());
+            case "HW" -> new HandOffWithdrawn(type, readShards(in), in.readVarint());
+            default -> throw new MalformedFrameException("unknown kind");
+        };
+    }
+
+    private static FrameWriter writeShards(List<Integer> shards, FrameWriter out) {
+        out.writeVarint(shards.size());
+        shards.forEach(out::writeVarint);
+        return out;
+    }
+
+    private static List<Integer> readShards(FrameReader in) {
+        return WireFields.readList(in, MAX_SHARDS, 1, WireFields::readShard);
+    }
+}

@@ -1,0 +1,116 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.sharding.delivery.WakeupScheduleActor;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Set;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.sharding.ShardRegion;
+import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
+
+/**
+ * Has the shards of one entity type started that have an agenda. A shard's owner actor starts when somebody wants something of its entities, or when the
+ * coordinator has moved it; until then nobody would see what is due, as after a stop of the whole cluster. One of the nodes looks into the shards without
+ * an owner actor: when there are other nodes than before, and every twenty seconds.
+ */
+final class DormantShardScanner extends AbstractActorWithTimers {
+    private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
+    private static final long SCAN_INTERVAL_NANOS = Duration.ofSeconds(20).toNanos();
+    /** So many snapshots are read with each tick, and all in so many ticks. */
+    private static final int MIN_READS_PER_TICK = 64;
+
+    private static final int MAX_TICKS_PER_SCAN = 8;
+
+    private final Address self = Cluster.get(getContext().getSystem()).selfAddress();
+    private final EntityRegion region;
+    private final Deque<Integer> uncheckedShards = new ArrayDeque<>();
+    private Set<Address> lastRegionAddresses = Set.of();
+    private long lastScanNanos;
+
+    private enum Tick {
+        INSTANCE
+    }
+
+    /** Nobody knows the owners of shards now. */
+    private enum LocationQueryFailed {
+        INSTANCE
+    }
+
+    /** These shards have a host. */
+    private record ShardLocations(Map<String, EntityRegion.ShardLocation> shards) {}
+
+    private DormantShardScanner(EntityRegion region) {
+        this.region = region;
+    }
+
+    static Props props(EntityRegion region) {
+        return Props.create(DormantShardScanner.class, () -> new DormantShardScanner(region));
+    }
+
+    @Override
+    public void preStart() {
+        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, TICK_INTERVAL);
+    }
+
+    @Override
+    public Receive createReceive() {
+        return receiveBuilder()
+                .matchEquals(
+                        Tick.INSTANCE,
+                        tick -> region.pekkoRegion().tell(ShardRegion.getCurrentRegionsInstance(), getSelf()))
+                .match(ShardRegion.CurrentRegions.class, current -> advanceScan(current.getRegions()))
+                .match(ShardLocations.class, locations -> enqueueDormantShards(locations.shards()))
+                .matchEquals(LocationQueryFailed.INSTANCE, queryFailed -> lastRegionAddresses = Set.of())
+                .match(LoadSnapshotResult.class, this::onSnapshotLoaded)
+                .matchAny(failed -> {}) // the next round tries again
+                .build();
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // this hears of the outcome
+    private void advanceScan(Set<Address> regionAddresses) {
+        long nowNanos = System.nanoTime();
+        if (!regionAddresses.contains(self)
+                || !self.equals(Collections.min(regionAddresses, Member.addressOrdering()))) {
+            return;
+        }
+        if (!regionAddresses.equals(lastRegionAddresses) || nowNanos - lastScanNanos >= SCAN_INTERVAL_NANOS) {
+            lastRegionAddresses = regionAddresses;
+            lastScanNanos = nowNanos;
+            ActorRef actor = getSelf();
+            region.queryShardLocations()
+                    .whenComplete((owners, failure) -> actor.tell(
+                            failure == null ? new ShardLocations(owners) : LocationQueryFailed.INSTANCE,
+                            ActorRef.noSender()));
+        }
+        int maxReads = Math.max(MIN_READS_PER_TICK, region.routers().size() / MAX_TICKS_PER_SCAN);
+        for (int count = 0; count < maxReads && !uncheckedShards.isEmpty(); count++) {
+            WakeupScheduleActor.requestLatestSnapshot(
+                    getContext().getSystem(), region.typeContext().typeName(), uncheckedShards.remove(), getSelf());
+        }
+    }
+
+    private void enqueueDormantShards(Map<String, EntityRegion.ShardLocation> locations) {
+        uncheckedShards.clear();
+        for (ShardRouter router : region.routers()) {
+            EntityRegion.ShardLocation location = locations.get(router.shard().toString());
+            if (location == null || !location.hasOwnerActor()) {
+                uncheckedShards.add(router.shard().number());
+            }
+        }
+    }
+
+    private void onSnapshotLoaded(LoadSnapshotResult result) {
+        if (result.snapshot().isDefined()) {
+            String id = result.snapshot().get().metadata().persistenceId();
+            region.node().startShard(region, Integer.parseInt(id.substring(id.lastIndexOf('|') + 1)));
+        }
+    }
+}

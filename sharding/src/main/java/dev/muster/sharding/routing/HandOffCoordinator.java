@@ -1,0 +1,153 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
+import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.routing.ControlMessage.PrepareHandOff;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The coordinator's side of prepared hand-offs of one entity type: asks the owners to bring shards to rest, and names those that
+ * are, within {@link #ROUND_TIMEOUT}. One round at a time. Thread safe.
+ */
+final class HandOffCoordinator {
+    /** Longer than an owner takes to give a hand-off up. */
+    static final Duration ROUND_TIMEOUT = ShardingNode.HAND_OFF_PREPARE_TIMEOUT.plusSeconds(1);
+
+    private final String typeName;
+    private final Executor executor;
+    private final BiConsumer<String, PrepareHandOff> sendToOwner;
+    private long round;
+    private @Nullable Round currentRound;
+
+    /** A round: what is still awaited, and what is at rest already. */
+    private static final class Round {
+        private final long number;
+        private final long startNanos = System.nanoTime();
+        private final Map<String, SortedSet<ShardId>> byOwner;
+        private final Set<ShardId> pending = new TreeSet<>();
+        private final Set<ShardId> quiesced = new TreeSet<>();
+        private final CompletableFuture<Collection<ShardId>> done = new CompletableFuture<>();
+
+        Round(long number, Map<String, SortedSet<ShardId>> byOwner) {
+            this.number = number;
+            this.byOwner = byOwner;
+            byOwner.values().forEach(pending::addAll);
+        }
+
+        /** What is at rest; nothing when this node has stood still for so long that the owners may serve it again. */
+        Collection<ShardId> shardsToMove() {
+            boolean isLate = System.nanoTime() - startNanos > ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos();
+            return isLate ? List.of() : quiesced;
+        }
+    }
+
+    /**
+     * Those of an entity type.
+     *
+     * @param executor ends rounds whose time is up
+     * @param sendToOwner tells the owner at an address, if it is a member
+     */
+    HandOffCoordinator(String typeName, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
+        this.typeName = typeName;
+        this.executor = executor;
+        this.sendToOwner = sendToOwner;
+    }
+
+    /**
+     * Prepares the hand-off of shards.
+     *
+     * @param byOwner the shards to move, by the address of the node that hosts them
+     * @return those of them that are at rest in time; the others stay where they are, and so do all while a round is under way
+     */
+    synchronized CompletionStage<Collection<ShardId>> prepare(Map<String, SortedSet<ShardId>> byOwner) {
+        if (currentRound != null) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        Round started = new Round(++round, Map.copyOf(byOwner));
+        currentRound = started;
+        byOwner.forEach((address, shards) -> sendToOwner.accept(
+                address,
+                new PrepareHandOff(
+                        typeName, shards.stream().map(ShardId::number).toList(), started.number)));
+        CompletableFuture.delayedExecutor(ROUND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, executor)
+                .execute(() -> finishRound(started));
+        return started.done;
+    }
+
+    /** An owner says that shards are at rest. */
+    void onPrepared(HandOffPrepared message) {
+        updateRound(message.round(), round -> {
+            for (int number : message.shards()) {
+                ShardId shard = new ShardId(number);
+                if (round.pending.remove(shard)) {
+                    round.quiesced.add(shard);
+                }
+            }
+        });
+    }
+
+    /** An owner does not hand shards off after all; whoever has them now would not be prepared. */
+    void onWithdrawn(HandOffWithdrawn message) {
+        List<ShardId> shards = message.shards().stream().map(ShardId::new).toList();
+        updateRound(message.round(), round -> excludeShards(round, shards));
+    }
+
+    /** A member was removed: what it owned goes to others. */
+    void onMemberRemoved(NodeId node) {
+        updateRound(round -> excludeShards(round, round.byOwner.getOrDefault(node.address(), new TreeSet<>())));
+    }
+
+    private static void excludeShards(Round round, Collection<ShardId> shards) {
+        round.pending.removeAll(shards);
+        round.quiesced.removeAll(shards);
+    }
+
+    /** What an owner says of a round counts for that round only. */
+    private void updateRound(long number, Consumer<Round> update) {
+        updateRound(round -> {
+            if (round.number == number) {
+                update.accept(round);
+            }
+        });
+    }
+
+    private void updateRound(Consumer<Round> update) {
+        Round complete;
+        synchronized (this) {
+            Round round = currentRound;
+            if (round == null) {
+                return;
+            }
+            update.accept(round);
+            complete = round.pending.isEmpty() ? round : null;
+        }
+        if (complete != null) {
+            finishRound(complete);
+        }
+    }
+
+    private void finishRound(Round round) {
+        synchronized (this) {
+            if (currentRound != round) {
+                return;
+            }
+            currentRound = null;
+        }
+        round.done.complete(round.shardsToMove());
+    }
+}

@@ -1,0 +1,46 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.OnceRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.RetryingAsk;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+
+/** Asks an entity under a key. Thread safe. */
+record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityRegion region, IdempotencyKey key)
+        implements OnceRef<E> {
+    /** Long enough for a node to be replaced. */
+    private static final Duration MIN_DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+    IdempotentRef {
+        region.protocol().requireIdempotencySupport();
+        region.typeContext().requireJournalFence();
+    }
+
+    @Override
+    public <R> CompletionStage<R> ask(Request<E, R> request) {
+        Duration askTimeout = region.typeContext().settings().askTimeout();
+        return ask(request, askTimeout.compareTo(MIN_DEFAULT_TIMEOUT) > 0 ? askTimeout : MIN_DEFAULT_TIMEOUT);
+    }
+
+    @Override
+    public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
+        ObservedActivity activity = region.observer().startAsk(entity.id(), request.getClass());
+        String trace = ObservedActivity.traceContextOf(activity);
+        return new RetryingAsk<R>(
+                        region.node().asks(),
+                        timeout,
+                        remaining -> entity.askAttempt(request, remaining, key, trace),
+                        activity)
+                .start();
+    }
+
+    @Override
+    public <R> R await(Request<E, R> request) {
+        entity.checkNoSelfDeadlock();
+        return OnceRef.super.await(request);
+    }
+}

@@ -1,0 +1,110 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.entity.OutboxSender;
+import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.request.DeliveryKey;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.PendingAsk;
+import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.SettlementQueryKey;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Sends what entities have stored, by the ways of this node. Thread safe. */
+public final class ShardedOutboxSender implements OutboxSender {
+    /** After this time a message or its answer counts as lost. */
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
+
+    private final ShardingNode node;
+
+    public ShardedOutboxSender(ShardingNode node) {
+        this.node = node;
+    }
+
+    @Override
+    public CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key) {
+        if (node.isRetired(message.to().type())) {
+            return CompletableFuture.failedFuture(
+                    new RequestRejected("the entity type " + message.to().type() + " is retired"));
+        }
+        try {
+            EntityRegion region = requireRegion(message.to());
+            Class<?> requestClass = region.protocol().requestClass(message.message());
+            return ask(message.to(), message.message(), key, requestClass, message.trace());
+        } catch (ReleaseMismatchException unknown) {
+            return CompletableFuture.failedFuture(new NotOwner(String.valueOf(unknown.getMessage())));
+        }
+    }
+
+    @Override
+    public CompletionStage<Boolean> queryIsSettled(HandledMessage message) {
+        EntityName sender = message.origin().sender();
+        SettlementQueryKey key = new SettlementQueryKey(message.origin().generation(), message.number());
+        try {
+            return ask(sender, SettlementQueryKey.NO_REQUEST, key, SettlementQueryKey.class, TraceContext.NONE)
+                    .handle((reply, failure) -> failure instanceof RequestForgotten);
+        } catch (ReleaseMismatchException unknown) {
+            return CompletableFuture.completedFuture(false);
+        }
+    }
+
+    @Override
+    public boolean isHosted(String typeName) {
+        return node.isHostedByAnyMember(typeName);
+    }
+
+    @Override
+    public Cbor encodeReply(OutgoingMessage message, @Nullable Object reply) {
+        TypeProtocol protocol = requireRegion(message.to()).protocol();
+        return protocol.encodeReply(protocol.requestClass(message.message()), reply);
+    }
+
+    @Override
+    public @Nullable Object decodeReply(OutgoingMessage message, Cbor reply) {
+        if (node.isRetired(message.to().type())) {
+            return null; // Its class is gone, and so is the reply handler.
+        }
+        TypeProtocol protocol = requireRegion(message.to()).protocol();
+        return protocol.decodeReply(protocol.requestClass(message.message()), reply);
+    }
+
+    @Override
+    public Object decodeMessage(OutgoingMessage message) {
+        if (node.isRetired(message.to().type())) {
+            return message.message(); // its class is gone, so only a workflow can react to the rejection
+        }
+        return requireRegion(message.to()).protocol().decodeRequest(message.message());
+    }
+
+    private CompletionStage<@Nullable Object> ask(
+            EntityName to, EncodedValue request, DeliveryKey key, Class<?> requestClass, String trace) {
+        EntityRegion region = requireRegion(to);
+        PendingAsk<@Nullable Object> pending = node.asks().newAsk(region, to.id(), requestClass, ASK_TIMEOUT);
+        if (!pending.isFinished()) {
+            RequestDelivery delivery = new RequestDelivery(to.type(), to.id(), request, pending, key, trace);
+            pending.setDelivery(delivery);
+            region.router(to.id()).send(delivery, null);
+        }
+        return pending;
+    }
+
+    private EntityRegion requireRegion(EntityName entity) {
+        EntityRegion region = node.region(entity.type());
+        if (region == null) {
+            throw new ReleaseMismatchException("this node has no entity type " + entity.type());
+        }
+        return region;
+    }
+}

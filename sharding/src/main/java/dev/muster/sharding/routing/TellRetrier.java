@@ -1,0 +1,71 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.request.OneWayReplyTo;
+import dev.muster.sharding.request.PendingAsk;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestDelivery;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+
+/**
+ * Stands for whoever on this node tells entities of a type something. Nobody waits for answers, but a request that cannot be carried out yet comes
+ * back here. From then on it is asked, and so repeated, for as long as an ask of the type may take. Thread safe.
+ */
+final class TellRetrier implements OneWayReplyTo {
+    private static final Logger LOG = OneLineLogger.of(TellRetrier.class);
+    private static final long LOG_PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final EntityRegion region;
+    private final AtomicLong lastLoggedNanos = new AtomicLong(System.nanoTime() - LOG_PERIOD_NANOS);
+
+    TellRetrier(EntityRegion region) {
+        this.region = region;
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // nobody waits
+    public void requestRetry(RequestDelivery tell, String reason) {
+        Object request;
+        try {
+            request = tell.request() instanceof EncodedValue encoded
+                    ? region.protocol().decodeRequest(encoded)
+                    : tell.request();
+        } catch (ReleaseMismatchException | UnserializableMessage malformed) { // this node never told that
+            region.node().counters().unserializableMessages.increment();
+            return;
+        }
+        PendingAsk<Object> ask = region.node()
+                .asks()
+                .newAsk(
+                        region,
+                        tell.entityId(),
+                        request.getClass(),
+                        region.typeContext().settings().askTimeout());
+        ask.whenComplete((reply, failure) -> {
+            if (failure instanceof NotOwner || failure instanceof Overloaded) { // else its entity has taken it
+                recordDropped(failure);
+            }
+        });
+        ask.setDelivery(tell.withReplyTo(ask));
+        ask.fail(ReplyStatus.NOT_YET, reason);
+    }
+
+    /** One that was told will not arrive. */
+    void recordDropped(Throwable cause) {
+        region.node().counters().undeliveredRequests.increment();
+        long nowNanos = System.nanoTime();
+        long lastNanos = lastLoggedNanos.get();
+        if (nowNanos - lastNanos >= LOG_PERIOD_NANOS && lastLoggedNanos.compareAndSet(lastNanos, nowNanos)) {
+            LOG.warn(
+                    "Dropped a tell that could not be delivered (logged at most once per minute): [{}]",
+                    cause.getMessage());
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package dev.muster.sharding.routing;
+
+import dev.muster.sharding.delivery.WakeupScheduleActor;
+import dev.muster.sharding.delivery.WakeupScheduleActor.Register;
+import dev.muster.sharding.entity.ShardHost;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.apache.pekko.actor.AbstractActor.ActorContext;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.actor.TimerScheduler;
+import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotFailed;
+import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The way of a shard's owner actor to the {@link WakeupScheduleActor}. Most shards need none, so it looks for a snapshot first, which costs one read; that it does
+ * a while after the shard has come, as others come with it. The owner actor hands on to {@link #tryHandle} what it does not know. Not thread safe.
+ */
+final class WakeupScheduleClient {
+    private static final Duration MIN_INITIAL_DELAY = Duration.ofMillis(500);
+    private static final Duration MAX_INITIAL_DELAY = Duration.ofMillis(2500);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    private final ActorContext context;
+    private final TimerScheduler timers;
+    private final String typeName;
+    private final int shard;
+    private final ShardHost host;
+    /** Who has no answer yet. The actor may end before it has seen them all. */
+    private final Set<Register> pendingRegistrations = ConcurrentHashMap.newKeySet();
+
+    private @Nullable ActorRef scheduleActor;
+
+    private enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        LOOK,
+        ACTOR_TERMINATED
+    }
+
+    WakeupScheduleClient(ActorContext context, TimerScheduler timers, String typeName, int shard, ShardHost host) {
+        this.context = context;
+        this.timers = timers;
+        this.typeName = typeName;
+        this.shard = shard;
+        this.host = host;
+    }
+
+    /** The shard has come to this node. */
+    void start() {
+        long delayMillis =
+                ThreadLocalRandom.current().nextLong(MIN_INITIAL_DELAY.toMillis(), MAX_INITIAL_DELAY.toMillis());
+        timers.startSingleTimer(Signal.LOOK, Signal.LOOK, Duration.ofMillis(delayMillis));
+    }
+
+    /** Takes a message that concerns the agenda; false if it is none. */
+    boolean tryHandle(Object message) {
+        if (message instanceof Register registration) {
+            pendingRegistrations.add(registration);
+            getOrStartActor()
+                    .tell(
+                            new Register(
+                                    registration.entityId(),
+                                    registration.wakeupMillis(),
+                                    failure -> completeRegistration(registration, failure)),
+                            context.self());
+        } else if (message instanceof WakeupScheduleActor.Reschedule
+                || message instanceof WakeupScheduleActor.ActivationFailed) {
+            if (scheduleActor != null) { // else the agenda has it come once more, if it is there at all
+                scheduleActor.tell(message, context.self());
+            }
+        } else if (message == Signal.LOOK) {
+            checkForSnapshot();
+        } else if (message instanceof LoadSnapshotResult result) {
+            if (result.snapshot().isDefined()) {
+                getOrStartActor();
+            }
+        } else if (message instanceof LoadSnapshotFailed) {
+            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
+        } else if (message == Signal.ACTOR_TERMINATED) {
+            scheduleActor = null;
+            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
+            List.copyOf(pendingRegistrations)
+                    .forEach(registration -> completeRegistration(
+                            registration,
+                            new IllegalStateException("the actor that stores the wake-up schedule has terminated")));
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private void completeRegistration(Register registration, @Nullable Throwable failure) {
+        if (pendingRegistrations.remove(registration)) {
+            registration.callback().accept(failure);
+        }
+    }
+
+    private void checkForSnapshot() {
+        if (scheduleActor == null) {
+            WakeupScheduleActor.requestLatestSnapshot(context.system(), typeName, shard, context.self());
+        }
+    }
+
+    private ActorRef getOrStartActor() {
+        if (scheduleActor == null) {
+            scheduleActor =
+                    context.actorOf(WakeupScheduleActor.props(typeName, shard, host::wake, host.wakeupPermits()));
+            context.watchWith(scheduleActor, Signal.ACTOR_TERMINATED);
+        }
+        return scheduleActor;
+    }
+}

@@ -1,0 +1,144 @@
+package dev.muster.sharding.storage;
+
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.storage.RecoveryPlan.Candidate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that an event-sourced entity would recover, by the rules of {@link EventRecovery}, in an instance that is never activated: only its constructor,
+ * its upcasts and {@code apply} run. Not thread safe.
+ */
+public final class StateRebuilder {
+    private final TypeStorage type;
+    private final EntityBehavior behavior;
+    private final Object initialState;
+    private final RecoveryPlan plan;
+    private long replayedTo;
+    private boolean isEmpty;
+    private boolean hasMissingEvents;
+    private @Nullable String failure;
+
+    /**
+     * What came of it.
+     *
+     * @param state null if it cannot be told
+     * @param sequenceNr up to which it has the events
+     * @param fault why it cannot be told, or what it lacks; null if all is well
+     * @param isEmpty whether the entity has never stored anything, or was erased since
+     */
+    public record Result(
+            @Nullable Object state,
+            long sequenceNr,
+            @Nullable String fault,
+            boolean isEmpty) {}
+
+    /** The events of the entity. */
+    public interface EventSource {
+        /** Feeds those from a sequence number on to a consumer, and then gives the highest number that the entity had used when this began. */
+        long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
+    }
+
+    private StateRebuilder(TypeStorage type, RecoveryPlan plan, EntityBehavior behavior) {
+        this.type = type;
+        this.plan = plan;
+        this.behavior = behavior;
+        this.initialState = behavior.state();
+        this.replayedTo = plan.replayAfterNr();
+        Candidate start = plan.startSnapshot();
+        this.isEmpty = start == null;
+        if (start != null && start.state() != null) {
+            behavior.restoreState(start.state());
+        }
+    }
+
+    /**
+     * Makes the state of an entity. Where events are missing it begins anew once, as the owner may just have deleted them for a newer snapshot.
+     *
+     * @param behaviorFactory makes the behavior of a new instance of the entity, and opens it
+     * @param snapshots gives the newest that is stored under an id
+     */
+    public static Result rebuild(
+            TypeStorage type,
+            String entityId,
+            Supplier<EntityBehavior> behaviorFactory,
+            Function<String, Optional<SelectedSnapshot>> snapshots,
+            EventSource eventSource) {
+        StateRebuilder first = new StateRebuilder(
+                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory.get());
+        Result result = first.run(eventSource);
+        return first.hasMissingEvents
+                ? new StateRebuilder(
+                                type,
+                                RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true),
+                                behaviorFactory.get())
+                        .run(eventSource)
+                : result;
+    }
+
+    private Result run(EventSource eventSource) {
+        handleGapUpTo(eventSource.replay(replayedTo + 1, this::replay));
+        if (failure != null) {
+            return new Result(null, replayedTo, failure, false);
+        }
+        return new Result(
+                behavior.state(),
+                replayedTo,
+                hasMissingEvents ? "events are missing, and no snapshot contains them" : null,
+                isEmpty && !hasMissingEvents);
+    }
+
+    private void replay(PersistentRepr stored) {
+        if (failure == null && stored.sequenceNr() <= replayedTo) {
+            failure = "two owners have stored an event with the number " + stored.sequenceNr();
+        }
+        handleGapUpTo(stored.sequenceNr() - 1);
+        if (failure != null) {
+            return;
+        }
+        try {
+            if (!(stored.payload() instanceof StoredDeliveryState)) {
+                behavior.replayEvent(type.decodeEvent(stored.payload()));
+            }
+            replayedTo = stored.sequenceNr();
+            isEmpty = false;
+        } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared
+            failure = "event " + stored.sequenceNr() + " cannot be applied: " + thrown;
+        }
+    }
+
+    private void handleGapUpTo(long sequenceNr) {
+        if (failure != null || sequenceNr <= replayedTo) {
+            return;
+        }
+        if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+            behavior.restoreState(initialState);
+            isEmpty = true;
+        } else {
+            hasMissingEvents = true;
+            if (plan.unusedSnapshotsUpTo() > replayedTo) {
+                failure = "events from number " + (replayedTo + 1)
+                        + " on are deleted, and the snapshot that contains them has another state schema";
+            }
+        }
+        replayedTo = sequenceNr;
+    }
+
+    private static List<Candidate> loadSnapshotCandidates(
+            TypeStorage type, String entityId, Function<String, Optional<SelectedSnapshot>> snapshots) {
+        List<Candidate> found = new ArrayList<>();
+        for (SnapshotSlot slot : SnapshotSlot.values()) {
+            snapshots
+                    .apply(slot.snapshotIdOf(type.protocol().name(), entityId))
+                    .ifPresent(snapshot -> found.add(type.evaluateSnapshot(slot, snapshot, unreadable -> {})));
+        }
+        return found;
+    }
+}

@@ -1,0 +1,200 @@
+package dev.muster.sharding.testkit;
+
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Sent;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.behavior.DeliveryTracker;
+import dev.muster.sharding.codec.CodecRoundTrip;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.delivery.Outbox;
+import dev.muster.sharding.delivery.Reminders;
+import dev.muster.sharding.request.EntityName;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the requests of the entity in an {@link EntityKit}, and the messages that it has stored, to the test, which answers in place of their receivers; and
+ * gives the entity its reminders in virtual time. What the test has answered stays answered, as a receiver handles a message once. Not thread safe.
+ */
+final class KitMessageRelay {
+    private static final Object REMINDER_TIMER_KEY = new Object();
+
+    private final TypeProtocol protocol;
+    private final KitScheduler scheduler;
+    private final DeliveryTracker deliveryTracker;
+    private final KitHost<?> host;
+    private final Map<EntityName, Class<?>> receiverTypes = new HashMap<>();
+    private final Map<EncodedValue, Object> decodedRequests = new HashMap<>();
+    /** By the number of the message. */
+    private final Map<Long, KitMessage> sentMessages = new HashMap<>();
+
+    KitMessageRelay(TypeProtocol protocol, KitScheduler scheduler, DeliveryTracker deliveryTracker, KitHost<?> host) {
+        this.protocol = protocol;
+        this.scheduler = scheduler;
+        this.deliveryTracker = deliveryTracker;
+        this.host = host;
+    }
+
+    /** A request as an entity would receive it. */
+    Object encodeAndDecode(Class<?> type, String id, Object request) {
+        return host.isEntityUnderTest(type, id)
+                ? CodecRoundTrip.roundTripRequest(protocol, request)
+                : CodecRoundTrip.roundTripRequest(type, request);
+    }
+
+    /** Lets a request go that is not stored. */
+    void send(KitMessage request, Duration timeout) {
+        host.deliver(request);
+        if (request.kind() == Sent.Kind.ASK) {
+            scheduler.scheduleOnce(request, timeout, () -> {
+                request.failWithTimeout(timeout);
+                host.runPendingTasks();
+            });
+        }
+    }
+
+    /** A request to an entity, as it is stored. */
+    EncodedValue encodeForStorage(Class<?> type, String id, Object request) {
+        Object decoded = encodeAndDecode(type, id, request);
+        EncodedValue encoded = host.isEntityUnderTest(type, id)
+                ? protocol.encodeRequest(request)
+                : CodecRoundTrip.encodeRequest(type, request);
+        receiverTypes.put(new EntityName(WireNames.nameOf(type), id), type);
+        decodedRequests.put(encoded, decoded);
+        return encoded;
+    }
+
+    /** The entity has written, or has come into memory: sends what may go, and looks when the next reminder is due. */
+    void sendOutboxAndScheduleReminder() {
+        Outbox outbox = deliveryTracker.outbox();
+        if (outbox != null) {
+            outbox.takeMessagesToSend(nowNanos()).forEach(this::sendOutboxMessage);
+        }
+        Reminders reminders = deliveryTracker.reminders();
+        if (reminders == null || reminders.size() == 0) {
+            scheduler.cancel(REMINDER_TIMER_KEY);
+        } else {
+            Duration wait = Duration.between(scheduler.now(), Instant.ofEpochMilli(reminders.nextAttemptMillis()));
+            scheduler.scheduleOnce(
+                    REMINDER_TIMER_KEY, wait.isNegative() ? Duration.ZERO : wait, this::fireNextDueReminder);
+        }
+    }
+
+    private void fireNextDueReminder() {
+        Reminders reminders = deliveryTracker.reminders();
+        Reminder reminder =
+                reminders == null ? null : reminders.firstDue(scheduler.now().toEpochMilli());
+        if (reminder != null) {
+            fireReminder(reminder);
+        }
+        sendOutboxAndScheduleReminder();
+    }
+
+    /** Postpones a reminder whose handler throws, so that the others still fire. */
+    private void fireReminder(Reminder reminder) {
+        Object request = protocol.decodeRequest(reminder.request());
+        deliveryTracker.beginReminder(reminder);
+        try {
+            host.activateAndRun(behavior -> behavior.receiveWithoutCaller(request));
+        } catch (EntityException failed) {
+            Reminders remaining = deliveryTracker.reminders();
+            if (remaining != null) {
+                remaining.postponeUntil(
+                        reminder, scheduler.now().plus(Reminders.RETRY_DELAY).toEpochMilli());
+                sendOutboxAndScheduleReminder();
+            }
+            throw failed;
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the answer comes home by itself
+    private void sendOutboxMessage(OutgoingMessage message) {
+        KitMessage sentMessage = sentMessages.get(message.number());
+        if (sentMessage == null) {
+            Class<?> type = getRequired(receiverTypes, message.to());
+            sentMessage = new KitMessage(
+                    type, message.to().id(), getRequired(decodedRequests, message.message()), Sent.Kind.ASK);
+            sentMessages.put(message.number(), sentMessage);
+            host.deliver(sentMessage);
+        }
+        sentMessage
+                .replyFuture()
+                .whenComplete(
+                        (reply, failure) -> host.enqueueTask(() -> onOutboxResponse(message.number(), reply, failure)));
+    }
+
+    private long nowNanos() {
+        return TimeUnit.MILLISECONDS.toNanos(scheduler.now().toEpochMilli());
+    }
+
+    private static <K, V> V getRequired(Map<K, V> map, K key) {
+        V value = map.get(key);
+        if (value == null) {
+            throw new AssertionError("no outbox message was recorded for " + key);
+        }
+        return value;
+    }
+
+    private void onOutboxResponse(long messageNumber, @Nullable Object reply, @Nullable Throwable failure) {
+        Outbox outbox = deliveryTracker.outbox();
+        OutgoingMessage message = outbox == null ? null : outbox.findInFlight(messageNumber);
+        if (outbox == null || message == null) {
+            return;
+        }
+        if (failure != null && !(failure instanceof RequestRejected)) {
+            sentMessages.remove(messageNumber); // it comes again
+            scheduleResend(outbox, message);
+            return;
+        }
+        try {
+            runReplyHandler(outbox, message, reply, failure);
+        } catch (ReleaseMismatchException notYet) { // the receiver gives the same answer again
+            scheduleResend(outbox, message);
+            return;
+        } catch (EntityException handlerFailed) { // The entity has restarted with a new outbox.
+            Outbox restored = deliveryTracker.outbox();
+            if (restored != null && restored.findInFlight(messageNumber) != null) {
+                scheduleResend(restored, message);
+            }
+            throw handlerFailed;
+        }
+        sendOutboxAndScheduleReminder();
+    }
+
+    private void scheduleResend(Outbox outbox, OutgoingMessage message) {
+        outbox.onSendFailed(message, nowNanos(), 0);
+        scheduler.scheduleOnce(
+                message, Duration.ofNanos(outbox.nanosUntilNextRetry(nowNanos())), this::sendOutboxAndScheduleReminder);
+    }
+
+    private void runReplyHandler(
+            Outbox outbox, OutgoingMessage message, @Nullable Object reply, @Nullable Throwable failure) {
+        Object request = getRequired(decodedRequests, message.message());
+        boolean[] hasHandler = {false};
+        host.activateAndRun(behavior -> {
+            List<BehaviorOutput> outputs = failure == null
+                    ? behavior.receiveReply(message.tag(), request, reply)
+                    : behavior.receiveRejection(message.tag(), request, String.valueOf(failure.getMessage()));
+            hasHandler[0] = outputs != null;
+            if (outputs != null) {
+                deliveryTracker.beginReply(message);
+            }
+            return outputs == null ? List.of() : outputs;
+        });
+        if (!hasHandler[0]) {
+            outbox.onReply(message);
+        }
+    }
+}

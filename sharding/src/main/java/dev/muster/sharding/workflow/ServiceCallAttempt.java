@@ -1,0 +1,108 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.BlockingService;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.behavior.PipeCalls;
+import dev.muster.sharding.behavior.PipeSink;
+import dev.muster.sharding.behavior.StepResults;
+import dev.muster.sharding.behavior.StepResults.Result;
+import dev.muster.sharding.saga.SagaProgress;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt to call an outside service. It occupies one of the entity's pipes, which keeps the entity in memory, until
+ * the service answers or the workflow abandons the attempt. If an abandoned attempt still succeeds or is refused, its
+ * result counts as long as the step has no other. Thread safe.
+ */
+public final class ServiceCallAttempt {
+    private final WorkflowHost<?, ?> host;
+    private final String idempotencyKey;
+    private final SagaProgress progress;
+    private final Supplier<StepResults> results;
+    private final Runnable onLateResult;
+
+    /** A pipe must deliver exactly one request, so this is null once it has. */
+    private final AtomicReference<@Nullable PipeSink> pipe;
+
+    private volatile Runnable interrupt = () -> {};
+
+    ServiceCallAttempt(
+            WorkflowHost<?, ?> host,
+            String idempotencyKey,
+            SagaProgress progress,
+            PipeSink pipe,
+            Supplier<StepResults> results,
+            Runnable onLateResult) {
+        this.host = host;
+        this.idempotencyKey = idempotencyKey;
+        this.progress = progress;
+        this.pipe = new AtomicReference<>(pipe);
+        this.results = results;
+        this.onLateResult = onLateResult;
+    }
+
+    public void call(Function<String, ? extends CompletionStage<?>> service) {
+        try {
+            Objects.requireNonNull(
+                            service.apply(idempotencyKey),
+                            () -> "the call of [" + progress.step() + "] must return a CompletionStage, returned null")
+                    .whenComplete(this::onCallCompleted);
+        } catch (Throwable thrown) { // see WorkflowCode
+            onCallCompleted(null, thrown);
+        }
+    }
+
+    public void callBlocking(BlockingService<?> service) {
+        PipeSink sink = Objects.requireNonNull(pipe.get());
+        interrupt = PipeCalls.startBlocking(
+                sink,
+                () -> {
+                    // While the call waited for a thread, another instance may have moved on and compensated the step.
+                    if (sink.isInstanceStopped()) {
+                        throw new CancellationException(
+                                "the workflow stopped while its blocking call was still waiting for a thread");
+                    }
+                    return service.call(idempotencyKey);
+                },
+                this::onCallCompleted);
+    }
+
+    /** Releases the pipe with a request that has no effect, and interrupts a blocking call. */
+    void abandon() {
+        if (pipe.get() != null) {
+            results.get().expectLateResult(idempotencyKey); // first, as the service may answer at any moment
+        }
+        Consumer<Supplier<Object>> openPipe = pipe.getAndSet(null);
+        if (openPipe != null) {
+            openPipe.accept(Workflow::status);
+            interrupt.run();
+        }
+    }
+
+    private void onCallCompleted(@Nullable Object value, @Nullable Throwable failure) {
+        Throwable cause = failure == null ? null : PipeCalls.unwrapCause(failure);
+        boolean isRejected = cause instanceof RequestRejected;
+        String reason = cause == null
+                ? ""
+                : isRejected ? String.valueOf(cause.getMessage()) : StepInvoker.describeFailure(cause);
+        Result result = cause == null ? Result.success(value) : isRejected ? Result.rejection(reason) : null;
+        Consumer<Supplier<Object>> openPipe = pipe.getAndSet(null);
+        if (openPipe != null) {
+            if (result != null) {
+                results.get().addIfAbsent(idempotencyKey, result);
+            }
+            openPipe.accept(
+                    () -> host.createCallCompletedRequest(progress.turn(), progress.failures(), reason, isRejected));
+        } else if (result != null && results.get().addLateResult(idempotencyKey, result)) {
+            onLateResult.run();
+        }
+    }
+}

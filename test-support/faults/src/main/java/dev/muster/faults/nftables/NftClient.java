@@ -1,0 +1,128 @@
+package dev.muster.faults.nftables;
+
+import dev.muster.faults.machine.JvmDeathHook;
+import dev.muster.faults.machine.LinuxCapability;
+import dev.muster.faults.machine.SystemProgram;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The tables of nftables that are ours, {@code ip muster_<pid>_<n>}. */
+final class NftClient {
+    /** Duplication is not in the family {@code inet}, and loopback addresses of one's own are IPv4 only. */
+    private static final Pattern TABLE_LINE = Pattern.compile("table ip (muster_([0-9]{1,18})_[0-9]+)");
+
+    private final SystemProgram nft;
+
+    private NftClient(SystemProgram nft) {
+        this.nft = nft;
+    }
+
+    static NftClient create() {
+        return new NftClient(SystemProgram.find("nft").orElseThrow());
+    }
+
+    static String tableName(long pid, int serial) {
+        return "muster_" + pid + "_" + serial;
+    }
+
+    /** Why there can be no table, as a clause after "because". */
+    static Optional<String> unavailableReason() {
+        if (!System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("linux")) {
+            return Optional.of("nftables requires Linux, and this is " + System.getProperty("os.name"));
+        }
+        if (!LinuxCapability.CAP_NET_ADMIN.isEffective()) {
+            return Optional.of("this process is not root (it lacks CAP_NET_ADMIN)");
+        }
+        Optional<SystemProgram> nft = SystemProgram.find("nft");
+        if (nft.isEmpty()) {
+            return Optional.of("the command nft is not installed (Debian package nftables)");
+        }
+        try {
+            NftRuleBuilder probe = new NftRuleBuilder("muster_probe", new AddressBlock(0));
+            return new NftClient(nft.get()).dryRun(probe.createTableScript() + probeRules(probe.table()));
+        } catch (IOException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static String probeRules(String table) {
+        String rule = "add rule ip " + table + " input ";
+        return rule + "numgen random mod 10 < 1 drop\n" + rule
+                + "limit rate over 10 bytes/second burst 66000 bytes drop\n";
+    }
+
+    /** Why the kernel does not double packets, as a clause after "because". */
+    Optional<String> duplicationUnsupportedReason() throws IOException {
+        String table = "muster_probe";
+        return dryRun(new NftRuleBuilder(table, new AddressBlock(0)).createTableScript() + "add rule ip " + table
+                + " output dup to 127.64.0.1 device \"lo\"\n");
+    }
+
+    private Optional<String> dryRun(String script) throws IOException {
+        SystemProgram.Result result = nft.run(script, "-c", "-f", "-");
+        String firstLine = result.output().lines().findFirst().orElse("no reason given");
+        return result.isSuccess()
+                ? Optional.empty()
+                : Optional.of("the kernel or nft rejected the rules: " + firstLine);
+    }
+
+    /** Carries out a script as one transaction: all of it or nothing. */
+    void apply(String script) throws IOException {
+        SystemProgram.Result result = nft.run(script, "-f", "-");
+        if (!result.isSuccess()) {
+            throw new IOException("nft rejected the rules: " + result.output().strip());
+        }
+    }
+
+    /** A will that deletes a table. */
+    JvmDeathHook deleteOnJvmDeath(String table) throws IOException {
+        return JvmDeathHook.register(
+                "exec \"$1\" delete table ip \"$2\"", nft.path().toString(), table);
+    }
+
+    /** Deletes the table; one that has gone already is no fault. */
+    void delete(String table) throws IOException {
+        SystemProgram.Result result = nft.run("", "delete", "table", "ip", table);
+        if (!result.isSuccess() && listMusterTables().contains(table)) {
+            throw new IOException(
+                    "nft failed to delete the table: " + result.output().strip());
+        }
+    }
+
+    /** The table with its counters. */
+    String dumpTable(String table) throws IOException {
+        return nft.run("", "list", "table", "ip", table).output();
+    }
+
+    /** Deletes the tables of processes that are no more. */
+    void deleteOrphanedTables() throws IOException {
+        for (String table : listMusterTables()) {
+            Matcher name = TABLE_LINE.matcher("table ip " + table);
+            if (name.matches()
+                    && ProcessHandle.of(Long.parseLong(name.group(2))).isEmpty()) {
+                delete(table);
+            }
+        }
+    }
+
+    private List<String> listMusterTables() throws IOException {
+        SystemProgram.Result result = nft.run("", "list", "tables");
+        if (!result.isSuccess()) {
+            throw new IOException(
+                    "nft failed to list the tables: " + result.output().strip());
+        }
+        List<String> tables = new ArrayList<>();
+        for (String line : result.output().lines().toList()) {
+            Matcher matcher = TABLE_LINE.matcher(line.strip());
+            if (matcher.matches()) {
+                tables.add(matcher.group(1));
+            }
+        }
+        return tables;
+    }
+}

@@ -1,0 +1,210 @@
+package dev.muster.simulation;
+
+import dev.muster.faults.ActiveFaults;
+import dev.muster.faults.Direction;
+import dev.muster.faults.Effect;
+import dev.muster.faults.Fault;
+import dev.muster.faults.FaultKind;
+import dev.muster.faults.FaultPlan;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** A plan that is being carried out: what is on at the moment, and what that makes of the network. */
+public final class FaultPlanExecutor {
+    /** From which random plans are drawn. It stays as it is, so that a seed keeps its plan. */
+    public static final Set<FaultKind> RANDOM_FAULT_KINDS =
+            Collections.unmodifiableSet(EnumSet.range(FaultKind.CRASH, FaultKind.JITTER));
+
+    /** What a plan needs of those who run the nodes. */
+    @FunctionalInterface
+    public interface NodeLifecycleHooks {
+        /** The node at {@code name}, which has crashed, starts again: make its new core and start it in the network. */
+        void restart(String name);
+
+        /** The fault has just begun; a crashed node is gone by now. */
+        default void onFaultStarted(Fault fault) {}
+
+        /** The fault has just ended; a node that was crashed runs again. */
+        default void onFaultEnded(Fault fault) {}
+    }
+
+    private final VirtualNetwork<?> network;
+    private final NodeLifecycleHooks nodeLifecycleHooks;
+    private final ActiveFaults activeFaults;
+    private final long baselineJitterNanos;
+    private final List<ScheduledFault> scheduledFaults = new ArrayList<>();
+    private SortedSet<Direction> overriddenLinks = new TreeSet<>();
+
+    /** One fault, and what it is while it is on. */
+    private static final class ScheduledFault {
+        final Fault fault;
+
+        ActiveFaults.@Nullable Handle handle;
+
+        @Nullable
+        NetworkCut cut;
+
+        ScheduledFault(Fault fault) {
+            this.fault = fault;
+        }
+    }
+
+    private FaultPlanExecutor(VirtualNetwork<?> network, NodeLifecycleHooks nodeLifecycleHooks, List<Fault> faults) {
+        this.network = network;
+        this.nodeLifecycleHooks = nodeLifecycleHooks;
+        this.activeFaults = new ActiveFaults(network.faults());
+        this.baselineJitterNanos = network.timerJitterNanos();
+        faults.forEach(fault -> scheduledFaults.add(new ScheduledFault(fault)));
+    }
+
+    /**
+     * This plan, if a virtual network can do all of it.
+     *
+     * @throws IllegalArgumentException if not: says what, and why
+     */
+    public static FaultPlan requireSupported(FaultPlan plan) {
+        for (Fault fault : plan.faults()) {
+            findMissingCapability(fault.effect().kind()).ifPresent(capability -> {
+                throw new IllegalArgumentException(
+                        "[" + fault + "]: this fault is not supported, because the simulation has no " + capability);
+            });
+        }
+        return plan;
+    }
+
+    /** What faults of this kind need and a virtual network has not. */
+    private static Optional<String> findMissingCapability(FaultKind kind) {
+        return switch (kind) {
+            case RESET -> Optional.of("connections");
+            case CLOCK -> Optional.of("wall clocks that jump");
+            case DISK_FULL -> Optional.of("disks");
+            case CRASH, RESTART, PAUSE, BLOCK, SLOW, JITTER -> Optional.empty();
+            case CUT, PARTITION, BRIDGE, RING, PARTIAL -> Optional.empty();
+            case LOSS, DUPLICATION, REPLAY, DELAY, BANDWIDTH, CORRUPTION, REORDERING -> Optional.empty();
+        };
+    }
+
+    /**
+     * Lets the faults of {@code plan} happen in {@code network}, counted from now. Until the last has ended, the plan sets
+     * the network's faults and jitter: it starts from those that hold now, and later faults override earlier ones. Faults
+     * that overlap end one by one: a node that two faults crash starts again when the second ends.
+     *
+     * @throws IllegalArgumentException if {@link #requireSupported} refuses it; then nothing happens
+     */
+    public static void schedulePlan(FaultPlan plan, VirtualNetwork<?> network, NodeLifecycleHooks nodeLifecycleHooks) {
+        new FaultPlanExecutor(
+                        network, nodeLifecycleHooks, requireSupported(plan).faults())
+                .scheduleFaults();
+    }
+
+    private void scheduleFaults() {
+        long nowNanos = network.nowNanos();
+        for (ScheduledFault scheduled : scheduledFaults) {
+            network.scheduleAt(nowNanos + scheduled.fault.atNanos(), () -> startFault(scheduled));
+            if (!scheduled.fault.isForever()) {
+                network.scheduleAt(nowNanos + scheduled.fault.endNanos(), () -> endFault(scheduled));
+            }
+        }
+    }
+
+    private void startFault(ScheduledFault scheduled) {
+        Effect effect = scheduled.fault.effect();
+        if (!effect.kind().isInstant()) {
+            scheduled.handle = activeFaults.begin(effect, network.random(effect + " at " + network.nowNanos()));
+        }
+        if (effect instanceof Effect.OnNode onNode) {
+            startNodeFault(onNode);
+        } else if (effect instanceof Effect.Cutting && scheduled.handle != null) {
+            scheduled.cut = network.cut(scheduled.handle.cut());
+        } else {
+            applyLinkFaultsAndJitter();
+        }
+        nodeLifecycleHooks.onFaultStarted(scheduled.fault);
+    }
+
+    private void endFault(ScheduledFault scheduled) {
+        if (scheduled.handle != null) {
+            activeFaults.end(scheduled.handle);
+        }
+        if (scheduled.cut != null) {
+            network.heal(scheduled.cut);
+        } else if (scheduled.fault.effect() instanceof Effect.OnNode onNode) {
+            endNodeFault(onNode);
+        } else {
+            applyLinkFaultsAndJitter();
+        }
+        nodeLifecycleHooks.onFaultEnded(scheduled.fault);
+    }
+
+    private void startNodeFault(Effect.OnNode effect) {
+        String name = effect.name();
+        if (effect instanceof Effect.Crash) {
+            network.crash(name);
+        } else if (!network.isRunning(name)) {
+            return;
+        } else if (effect instanceof Effect.Restart) {
+            network.crash(name);
+            restart(name);
+        } else if (effect instanceof Effect.Pause pause) {
+            network.pause(name, pause.mode());
+        } else if (effect instanceof Effect.Slow slow) {
+            network.slowDown(name, slow.slowness());
+        } else {
+            throw new AssertionError("unhandled " + effect);
+        }
+    }
+
+    private void endNodeFault(Effect.OnNode effect) {
+        String name = effect.name();
+        if (effect instanceof Effect.Crash && !activeFaults.isOn(FaultKind.CRASH, name)) {
+            restart(name);
+        } else if (effect instanceof Effect.Pause pause && !activeFaults.isOn(pause.kind(), name)) {
+            network.resume(name, pause.mode());
+        } else if (effect instanceof Effect.Slow) {
+            network.restoreSpeed(name);
+            reapplySlowness(name);
+        }
+    }
+
+    /** A slow host makes its next run slow too. */
+    private void restart(String name) {
+        nodeLifecycleHooks.restart(name);
+        reapplySlowness(name);
+    }
+
+    private void reapplySlowness(String name) {
+        for (Effect effect : activeFaults.effects()) {
+            if (effect instanceof Effect.Slow slow && slow.name().equals(name) && network.isRunning(name)) {
+                network.slowDown(name, slow.slowness());
+            }
+        }
+    }
+
+    private void applyLinkFaultsAndJitter() {
+        network.setFaults(activeFaults.faultsOfAll());
+        network.setTimerJitter(currentJitterNanos());
+        SortedSet<Direction> linksToReset = overriddenLinks;
+        overriddenLinks = activeFaults.special();
+        linksToReset.removeAll(overriddenLinks);
+        linksToReset.forEach(direction -> network.clearFaults(direction.from(), direction.to()));
+        overriddenLinks.forEach(direction -> network.setFaults(
+                direction.from(), direction.to(), activeFaults.state(direction).faults()));
+    }
+
+    private long currentJitterNanos() {
+        long jitter = baselineJitterNanos;
+        for (Effect effect : activeFaults.effects()) {
+            if (effect instanceof Effect.Jitter late) {
+                jitter = late.mostNanos();
+            }
+        }
+        return jitter;
+    }
+}

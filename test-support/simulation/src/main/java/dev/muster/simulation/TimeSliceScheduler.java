@@ -1,0 +1,83 @@
+package dev.muster.simulation;
+
+import dev.muster.faults.Chance;
+import dev.muster.faults.Slowness;
+
+/** The slices of time in which a slow node runs, and what it is busy with in them. */
+final class TimeSliceScheduler<M> {
+    private final VirtualProcess<M> process;
+    private final VirtualNetwork<M> network;
+    private final Slowness slowness;
+    private final ScheduledEvent sliceStartEvent = new SliceStart();
+    private final ScheduledEvent nextTaskEvent = new ProcessNextTask();
+    private long sliceEndNanos;
+    private long busyUntilNanos;
+    private boolean isNextTaskScheduled;
+
+    /** The first slice begins after a gap. */
+    TimeSliceScheduler(VirtualProcess<M> process, Slowness slowness) {
+        this.process = process;
+        this.network = process.network;
+        this.slowness = slowness;
+        this.sliceEndNanos = network.nowNanos() - 1;
+        this.busyUntilNanos = network.nowNanos();
+        network.eventQueue().add(network.nowNanos() + randomGapNanos(), sliceStartEvent);
+    }
+
+    int inboxCapacity() {
+        return slowness.inboxCapacity();
+    }
+
+    /** Something waits: handles one thing, if the node is in a slice and idle, and comes back for the others. */
+    void processNextTask() {
+        if (isNextTaskScheduled || process.isStopped()) {
+            return;
+        }
+        long nowNanos = network.nowNanos();
+        if (nowNanos < busyUntilNanos) {
+            scheduleNextTask(busyUntilNanos);
+        } else if (nowNanos + slowness.costNanos() <= sliceEndNanos) {
+            ProcessTask<M> next = process.pollNextTask(slowness.order());
+            if (next != null) {
+                busyUntilNanos = nowNanos + slowness.costNanos();
+                network.handle(next);
+                if (process.isScheduledBy(this) && process.hasQueuedTasks()) {
+                    scheduleNextTask(busyUntilNanos);
+                }
+            }
+        }
+    }
+
+    private void scheduleNextTask(long atNanos) {
+        if (!isNextTaskScheduled) {
+            isNextTaskScheduled = true;
+            network.eventQueue().add(atNanos, nextTaskEvent);
+        }
+    }
+
+    private long randomGapNanos() {
+        long spread = slowness.mostGapNanos() - slowness.leastGapNanos();
+        return slowness.leastGapNanos() + Chance.below(process.host.nextTimingRandom(), spread + 1);
+    }
+
+    private final class SliceStart extends ScheduledEvent {
+        @Override
+        void fire() {
+            if (process.isScheduledBy(TimeSliceScheduler.this)) {
+                sliceEndNanos = network.nowNanos() + slowness.sliceNanos();
+                network.eventQueue().add(sliceEndNanos + randomGapNanos(), sliceStartEvent);
+                processNextTask();
+            }
+        }
+    }
+
+    private final class ProcessNextTask extends ScheduledEvent {
+        @Override
+        void fire() {
+            isNextTaskScheduled = false;
+            if (process.isScheduledBy(TimeSliceScheduler.this)) {
+                processNextTask();
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package dev.muster.simulation;
+
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is due, in order of time and then of asking. With ten thousand nodes a single heap costs more than all else, so
+ * only what is due within a millisecond is kept in one. The next four seconds are a wheel of unordered lists (Varghese and
+ * Lauck: Hashed and Hierarchical Timing Wheels, 1987, scheme 4), and what is later waits in a second heap.
+ *
+ * <pre>
+ *   near heap: tick &lt;= current | wheel: current &lt; tick &lt; current + SLOTS | far heap: the rest
+ * </pre>
+ */
+final class VirtualEventQueue {
+    /** A tick is 2 to the 20th nanoseconds, about a millisecond. */
+    private static final int TICK_BITS = 20;
+
+    private static final int SLOTS = 4096;
+
+    private final EventHeap near = new EventHeap();
+    private final EventHeap far = new EventHeap();
+    private final @Nullable ScheduledEvent[] wheel = new ScheduledEvent[SLOTS];
+    private final BitSet occupiedSlots = new BitSet(SLOTS);
+    private long currentTick;
+    private long nextSequence;
+
+    boolean isEmpty() {
+        return near.isEmpty() && occupiedSlots.isEmpty() && far.isEmpty();
+    }
+
+    /** When the next is due; only when there is one. */
+    long nextNanos() {
+        advanceToNextEvent();
+        return near.nextNanos();
+    }
+
+    /** Adds what is due at {@code atNanos}, which is not before the last that was removed. */
+    void add(long atNanos, ScheduledEvent event) {
+        event.atNanos = atNanos;
+        event.sequence = nextSequence++;
+        insert(event);
+    }
+
+    /** Takes the next; only when there is one. */
+    ScheduledEvent remove() {
+        advanceToNextEvent();
+        return near.remove();
+    }
+
+    private void insert(ScheduledEvent event) {
+        long tick = event.atNanos >> TICK_BITS;
+        if (tick <= currentTick) {
+            near.add(event);
+        } else if (tick < currentTick + SLOTS) {
+            int slot = (int) (tick % SLOTS);
+            event.nextInSlot = wheel[slot];
+            wheel[slot] = event;
+            occupiedSlots.set(slot);
+        } else {
+            far.add(event);
+        }
+    }
+
+    /** Moves on to the next tick that has events, when the current one has no more. */
+    private void advanceToNextEvent() {
+        if (!near.isEmpty()) {
+            return;
+        }
+        long tick = far.isEmpty() ? Long.MAX_VALUE : far.nextNanos() >> TICK_BITS;
+        if (!occupiedSlots.isEmpty()) {
+            tick = Math.min(tick, nextOccupiedTick());
+        }
+        currentTick = tick;
+        int slot = (int) (tick % SLOTS);
+        ScheduledEvent event = wheel[slot];
+        wheel[slot] = null;
+        occupiedSlots.clear(slot);
+        while (event != null) {
+            ScheduledEvent next = event.nextInSlot;
+            event.nextInSlot = null;
+            near.add(event);
+            event = next;
+        }
+        while (!far.isEmpty() && far.nextNanos() >> TICK_BITS < currentTick + SLOTS) {
+            insert(far.remove());
+        }
+    }
+
+    private long nextOccupiedTick() {
+        int current = (int) (currentTick % SLOTS);
+        int slot = occupiedSlots.nextSetBit(current + 1);
+        int ahead = slot >= 0 ? slot - current : occupiedSlots.nextSetBit(0) + SLOTS - current;
+        return currentTick + ahead;
+    }
+}

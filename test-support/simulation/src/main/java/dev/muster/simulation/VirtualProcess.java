@@ -1,0 +1,216 @@
+package dev.muster.simulation;
+
+import dev.muster.faults.DrainOrder;
+import dev.muster.faults.PauseMode;
+import dev.muster.faults.Slowness;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a node: what it does with what is due when it is paused or slow.
+ *
+ * <pre>
+ *   wire --&gt; [held while blocked] --&gt; [waits while stopped or slow] --&gt; receiver
+ *                                          timers -^                    |
+ *   wire &lt;- [held while blocked] &lt;--------------------------------------+
+ * </pre>
+ */
+final class VirtualProcess<M> {
+    /** Messages that wait in each queue of a paused node, as in a socket's buffer; more are dropped. */
+    static final int PAUSED_QUEUE_CAPACITY = 20_000;
+
+    final VirtualNetwork<M> network;
+    final VirtualHost<M> host;
+    final VirtualNetwork.Receiver<M> receiver;
+    private final Queue<MessageDelivery<M>> heldArrivals = new ArrayDeque<>(0);
+    private final Queue<HeldSend<M>> heldSends = new ArrayDeque<>(0);
+    private final Queue<ProcessTimer<M>> heldTimers = new ArrayDeque<>(0);
+    private final Queue<MessageDelivery<M>> queuedMessages = new ArrayDeque<>(0);
+    private final Queue<ProcessTimer<M>> queuedTimers = new ArrayDeque<>(0);
+    private boolean isDead;
+    private boolean isStopped;
+    private boolean isBlocked;
+    private boolean blocksOnSend;
+    private @Nullable TimeSliceScheduler<M> sliceScheduler;
+
+    private record HeldSend<M>(VirtualHost<M> to, M message) {}
+
+    VirtualProcess(VirtualNetwork<M> network, VirtualHost<M> host, VirtualNetwork.Receiver<M> receiver) {
+        this.network = network;
+        this.host = host;
+        this.receiver = receiver;
+    }
+
+    boolean isDead() {
+        return isDead;
+    }
+
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    boolean isPaused() {
+        return isStopped || isBlocked;
+    }
+
+    boolean isScheduledBy(TimeSliceScheduler<M> candidate) {
+        return sliceScheduler == candidate && !isDead;
+    }
+
+    void terminate() {
+        isDead = true;
+    }
+
+    void send(VirtualHost<M> to, M message) {
+        if (!isBlocked) {
+            network.linkSimulator().transmit(host, to, message);
+        } else if (heldSends.size() < PAUSED_QUEUE_CAPACITY || blocksOnSend) {
+            heldSends.add(new HeldSend<>(to, message));
+        } else {
+            network.recordDrop(MessageDropReason.QUEUE_FULL);
+        }
+    }
+
+    void schedule(long delayNanos, ProcessTimer<M> timer) {
+        network.eventQueue().add(network.nowNanos() + delayNanos + network.randomTimerJitterNanos(host), timer);
+    }
+
+    /** A message comes off the wire. */
+    void onArrival(MessageDelivery<M> delivery) {
+        if (!isBlocked) {
+            handleOrEnqueue(delivery);
+        } else if (heldArrivals.size() < PAUSED_QUEUE_CAPACITY) {
+            heldArrivals.add(delivery);
+        } else {
+            network.recordDrop(MessageDropReason.INBOX_FULL);
+        }
+    }
+
+    void handleOrEnqueue(MessageDelivery<M> delivery) {
+        if (!isStopped && sliceScheduler == null) {
+            network.handle(delivery);
+        } else if (queuedMessages.size()
+                < (sliceScheduler == null ? PAUSED_QUEUE_CAPACITY : sliceScheduler.inboxCapacity())) {
+            queuedMessages.add(delivery);
+            runSliceIfActive();
+        } else {
+            network.recordDrop(MessageDropReason.INBOX_FULL);
+        }
+    }
+
+    void handleOrEnqueue(ProcessTimer<M> timer) {
+        if (blocksOnSend && !heldSends.isEmpty()) {
+            heldTimers.add(timer);
+        } else if (!isStopped && sliceScheduler == null) {
+            network.handle(timer);
+        } else {
+            queuedTimers.add(timer);
+            runSliceIfActive();
+        }
+    }
+
+    void pause(PauseMode mode) {
+        switch (mode) {
+            case STOP -> isStopped = true;
+            case BLOCK -> isBlocked = true;
+        }
+    }
+
+    void blockOnNextSend() {
+        isBlocked = true;
+        blocksOnSend = true;
+    }
+
+    void resume(PauseMode mode) {
+        switch (mode) {
+            case STOP -> {
+                if (isStopped) {
+                    isStopped = false;
+                    drainQueues();
+                }
+            }
+            case BLOCK -> {
+                if (isBlocked) {
+                    isBlocked = false;
+                    releaseHeldEvents();
+                }
+            }
+        }
+    }
+
+    void enableTimeSlicing(Slowness slowness) {
+        sliceScheduler = new TimeSliceScheduler<>(this, slowness);
+    }
+
+    void disableTimeSlicing() {
+        if (sliceScheduler != null) {
+            sliceScheduler = null;
+            drainQueues();
+        }
+    }
+
+    boolean hasQueuedTasks() {
+        dropCanceledTimers();
+        return !queuedMessages.isEmpty() || !queuedTimers.isEmpty();
+    }
+
+    /** Takes what comes next out of what waits, or null when nothing does. */
+    @Nullable
+    ProcessTask<M> pollNextTask(DrainOrder order) {
+        dropCanceledTimers();
+        MessageDelivery<M> message = queuedMessages.peek();
+        ProcessTimer<M> timer = queuedTimers.peek();
+        if (message == null || timer == null) {
+            return message == null ? queuedTimers.poll() : queuedMessages.poll();
+        }
+        boolean isMessageNext = switch (order) {
+            case MESSAGES_FIRST -> true;
+            case BY_TIME -> message.isBefore(timer);
+            case TIMERS_FIRST -> false;
+        };
+        return isMessageNext ? queuedMessages.poll() : queuedTimers.poll();
+    }
+
+    private void dropCanceledTimers() {
+        for (ProcessTimer<M> timer = queuedTimers.peek();
+                timer != null && !timer.isPending();
+                timer = queuedTimers.peek()) {
+            queuedTimers.remove();
+        }
+    }
+
+    private void runSliceIfActive() {
+        if (sliceScheduler != null && !isStopped) {
+            sliceScheduler.processNextTask();
+        }
+    }
+
+    /** Handles all that waits at this instant, messages first, unless the node is still held up. */
+    private void drainQueues() {
+        if (isStopped || sliceScheduler != null) {
+            runSliceIfActive();
+            return;
+        }
+        while (!queuedMessages.isEmpty()) {
+            network.eventQueue().add(network.nowNanos(), queuedMessages.remove());
+        }
+        while (!queuedTimers.isEmpty()) {
+            network.eventQueue().add(network.nowNanos(), queuedTimers.remove());
+        }
+    }
+
+    private void releaseHeldEvents() {
+        while (!heldSends.isEmpty()) {
+            HeldSend<M> send = heldSends.remove();
+            network.linkSimulator().transmit(host, send.to(), send.message());
+        }
+        blocksOnSend = false;
+        while (!heldTimers.isEmpty()) {
+            network.eventQueue().add(network.nowNanos(), heldTimers.remove());
+        }
+        while (!heldArrivals.isEmpty()) {
+            network.eventQueue().add(network.nowNanos(), heldArrivals.remove());
+        }
+    }
+}

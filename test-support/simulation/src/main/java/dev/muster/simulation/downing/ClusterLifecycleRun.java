@@ -1,0 +1,143 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.faults.Effect;
+import dev.muster.faults.Fault;
+import dev.muster.faults.FaultKind;
+import dev.muster.faults.FaultPlan;
+import dev.muster.membership.downing.KeepMajority;
+import dev.muster.membership.formation.FormationProtocol;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.lease.DowningSettings;
+import dev.muster.simulation.formation.FormationSimulation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster from its first node on: formation, downing, a supervisor that starts again who has ended, and the store, in one world. There are
+ * one to nine nodes, of which some are contact points. Whatever happens no two clusters may act; afterwards there is one, and all are in it.
+ */
+public final class ClusterLifecycleRun {
+    private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
+    private static final int MAX_NODES = 9;
+    private static final long CHAOS_NANOS = 90 * SECOND;
+    private static final int MAX_CUTS = 3;
+    private static final int MAX_FAILED_JOINERS = 4;
+    private static final Set<FaultKind> FAULT_KINDS = EnumSet.complementOf(EnumSet.of(
+            FaultKind.BANDWIDTH, FaultKind.CORRUPTION, FaultKind.RESET, FaultKind.CLOCK, FaultKind.DISK_FULL));
+
+    private static final Duration LEASE = Duration.ofSeconds(2);
+    private static final Duration GUARD = Duration.ofMillis(200);
+
+    /** Whether the nodes share a store that keeps a record of their cluster. */
+    public enum StoreMode {
+        /** They do, however slow it is and whoever reaches it. */
+        SHARED,
+        /** They do not; then two clusters may act until they meet. */
+        NONE;
+
+        /** What formation is told of it. */
+        public @Nullable Duration longestLease() {
+            return this == SHARED ? LEASE.plus(GUARD) : null;
+        }
+    }
+
+    private final DowningWorld world;
+
+    private ClusterLifecycleRun(
+            long seed,
+            StoreMode storeMode,
+            FormationSimulation.ProtocolFactory protocolFactory,
+            Set<DowningRule> disabledRules) {
+        boolean hasStore = storeMode == StoreMode.SHARED;
+        SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 17);
+        int nodes = random.nextInt(1, MAX_NODES + 1);
+        int lateNodes = random.nextInt(3) == 0 ? random.nextInt(nodes) : 0;
+        lateNodes = hasStore || nodes == 1 ? lateNodes : Math.min(lateNodes, nodes - 2);
+        DowningRunPlan plan = new DowningRunPlan(
+                nodes,
+                lateNodes,
+                new DowningSettings(
+                        new KeepMajority(""),
+                        Duration.ofMillis(random.nextInt(2) * 1_000L),
+                        LEASE,
+                        GUARD,
+                        Duration.ofSeconds(random.nextBoolean() ? 3 : 15)),
+                0.04,
+                random.nextLong(SECOND / 2, 3 * SECOND),
+                random.nextLong(SECOND / 2, 6 * SECOND),
+                random.longs(random.nextInt(3), SECOND, CHAOS_NANOS).boxed().toList(),
+                random.nextInt(4) == 0,
+                PortStatus.INCONCLUSIVE,
+                randomFaultPlan(random, nodes),
+                CHAOS_NANOS);
+        NodeTable nodeTable = new NodeTable(nodes, 1);
+        int initialNodes = Math.max(1, nodes - lateNodes);
+        // Without a store a lone contact point forms a cluster of its own whenever it starts.
+        int contactPointCount = hasStore || initialNodes == 1
+                ? random.nextInt(1, initialNodes + 1)
+                : random.nextInt(2, initialNodes + 1);
+        this.world = new DowningWorld(
+                seed, plan, disabledRules, FormationSetup.of(nodeTable, contactPointCount, protocolFactory, hasStore));
+        for (int count = lateNodes == 0 ? 0 : random.nextInt(MAX_FAILED_JOINERS + 1); count > 0; count--) {
+            int address = nodes - 1 - random.nextInt(lateNodes);
+            long startNanos = random.nextLong(CHAOS_NANOS);
+            world.network.scheduleAt(startNanos, () -> world.startIfFree(address));
+            // All are started again at the end of the faults.
+            long endNanos = Math.min(CHAOS_NANOS - 1, startNanos + random.nextLong(2 * SECOND));
+            world.network.scheduleAt(endNanos, () -> world.findNodeAt(address).ifPresent(world::crash));
+        }
+    }
+
+    private static FaultPlan randomFaultPlan(SplittableRandom random, int nodes) {
+        List<String> names =
+                IntStream.range(0, nodes).mapToObj(NodeTable::hostName).toList();
+        List<Fault> faults = new ArrayList<>();
+        if (nodes > 1) {
+            faults.addAll(FaultPlan.random(random.nextLong(), names, CHAOS_NANOS, FAULT_KINDS)
+                    .faults());
+        }
+        for (int cut = nodes == 1 ? 0 : random.nextInt(MAX_CUTS + 1); cut > 0; cut--) {
+            List<String> near = new ArrayList<>();
+            List<String> far = new ArrayList<>(names);
+            for (int moved = random.nextInt(1, nodes); moved > 0; moved--) {
+                near.add(far.remove(random.nextInt(far.size())));
+            }
+            long fromNanos = random.nextLong(CHAOS_NANOS);
+            long lengthNanos = random.nextLong(CHAOS_NANOS - fromNanos);
+            faults.add(new Fault(fromNanos, new Effect.Partition(near, far), lengthNanos));
+        }
+        return new FaultPlan(faults);
+    }
+
+    /** What was broken, if anything was. */
+    public static Optional<String> run(long seed, StoreMode storeMode) {
+        return run(
+                seed,
+                storeMode,
+                (startTime, settings, random) ->
+                        new FormationProtocol(startTime, settings, storeMode.longestLease(), random),
+                EnumSet.noneOf(DowningRule.class));
+    }
+
+    /** The same with cores of formation that {@code protocolFactory} makes, and without some rules of downing. */
+    public static Optional<String> run(
+            long seed,
+            StoreMode storeMode,
+            FormationSimulation.ProtocolFactory protocolFactory,
+            Set<DowningRule> disabledRules) {
+        ClusterLifecycleRun run = new ClusterLifecycleRun(seed, storeMode, protocolFactory, disabledRules);
+        return run.world.catchViolation(() -> {
+            run.world.runFaultPeriod();
+            run.world.startAll();
+            run.world.runUntilRecovered();
+        });
+    }
+}

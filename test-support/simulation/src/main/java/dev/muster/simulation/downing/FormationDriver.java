@@ -1,0 +1,174 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.AdvertisedState;
+import dev.muster.membership.formation.FormationCodec;
+import dev.muster.membership.formation.FormationCodec.Packet;
+import dev.muster.membership.formation.FormationOutput;
+import dev.muster.membership.formation.FormationProtocol;
+import dev.muster.membership.formation.NodeStartTime;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** One run's way into a cluster: the real core of formation, and a stand-in for the group through which standings spread. */
+final class FormationDriver implements FormationOutput.Handler {
+    private static final FormationCodec CODEC = new FormationCodec("simulation");
+    private static final long BASE_EPOCH_SECONDS = 1_700_000_000;
+    private static final long PEER_TIMEOUT_NANOS = 1_300 * DowningWorld.MILLISECOND;
+
+    private record LastAdvertisement(AdvertisedState advertisedState, long atNanos) {}
+
+    private final DowningWorld world;
+    private final SimulatedDowningNode node;
+    private final FormationSetup formationSetup;
+    private final FormationProtocol protocol;
+    private final SortedMap<NodeId, LastAdvertisement> peers = new TreeMap<>();
+    private SortedMap<NodeId, AdvertisedState> reportedPeers = new TreeMap<>();
+    private SortedSet<NodeId> members = new TreeSet<>();
+    private byte[] advertisedState = new byte[0];
+    private List<NodeId> joinNodes = List.of();
+    private ClusterRecord lastRecord = ClusterRecord.NONE;
+
+    FormationDriver(DowningWorld world, SimulatedDowningNode node, FormationSetup formationSetup) {
+        this.world = world;
+        this.node = node;
+        this.formationSetup = formationSetup;
+        long epochSeconds = BASE_EPOCH_SECONDS + world.network.nowNanos() / (1_000 * DowningWorld.MILLISECOND);
+        this.protocol = formationSetup
+                .protocolFactory()
+                .create(
+                        new NodeStartTime(world.nodeTable.nodeId(node.nodeIndex), node.localClockNanos(), epochSeconds),
+                        formationSetup.settings(),
+                        world.network.random("entry " + node.nodeIndex));
+    }
+
+    /** What its actor is told from time to time, or at once. */
+    void tick() {
+        execute(protocol.onContactsDiscovered(node.localClockNanos(), formationSetup.contacts()));
+        for (int address = 0; address < world.nodeTable.addressCount; address++) {
+            send(address, new SimulatedFrame.Advertisement(node.nodeIndex, ByteBuffer.wrap(advertisedState)));
+        }
+        reportPeerChanges();
+        SortedSet<NodeId> current = new TreeSet<>();
+        BitMasks.forEach(
+                node.daemon.isMember() ? node.daemon.gossip().members() : 0,
+                nodeIndex -> current.add(world.nodeTable.nodeId(nodeIndex)));
+        if (!current.equals(members)) {
+            members = current;
+            execute(protocol.onMembersChanged(node.localClockNanos(), current));
+        }
+        execute(protocol.onLeaseStatus(node.localClockNanos(), node.hasLease()));
+        if (!node.daemon.isMember()) {
+            joinNodes.forEach(member -> node.sendJoinRequest(world.nodeTable.indexOf(member)));
+        }
+    }
+
+    private void reportPeerChanges() {
+        long nowNanos = node.localClockNanos();
+        peers.values().removeIf(advertisement -> nowNanos - advertisement.atNanos() > PEER_TIMEOUT_NANOS);
+        SortedMap<NodeId, AdvertisedState> peerStates = new TreeMap<>();
+        peers.forEach((other, advertisement) -> peerStates.put(other, advertisement.advertisedState()));
+        if (!peerStates.equals(reportedPeers)) {
+            reportedPeers = peerStates;
+            execute(protocol.onPeersChanged(nowNanos, peerStates));
+        }
+    }
+
+    void receive(SimulatedFrame frame) {
+        if (frame instanceof SimulatedFrame.Advertisement advertisement) {
+            NodeId from = world.nodeTable.nodeId(advertisement.from());
+            peers.keySet()
+                    .removeIf(other -> other.contactPoint().equals(from.contactPoint()) && other.uid() < from.uid());
+            AdvertisedState.parse(advertisement.advertisedState().array())
+                    .ifPresent(parsed -> peers.put(from, new LastAdvertisement(parsed, node.localClockNanos())));
+        } else if (frame instanceof SimulatedFrame.FormationPacket formationPacket) {
+            Packet packet = CODEC.decode(formationPacket.bytes().array());
+            execute(protocol.receive(node.localClockNanos(), packet.from(), packet.message()));
+        }
+    }
+
+    private void execute(List<FormationOutput> outputs) {
+        for (FormationOutput output : outputs) {
+            if (!node.isTerminated()) {
+                output.dispatchTo(this);
+            }
+        }
+    }
+
+    private void send(int address, SimulatedFrame frame) {
+        if (address != world.nodeTable.addressOf(node.nodeIndex)) {
+            world.network.send(node.name, NodeTable.hostName(address), frame);
+        }
+    }
+
+    @Override
+    public void send(FormationOutput.Send output) {
+        byte[] bytes = CODEC.encode(new Packet(world.nodeTable.nodeId(node.nodeIndex), output.message()));
+        send(
+                world.nodeTable.addressOf(world.nodeTable.indexOf(output.to())),
+                new SimulatedFrame.FormationPacket(ByteBuffer.wrap(bytes)));
+    }
+
+    @Override
+    public void formCluster(FormationOutput.Form output) {
+        node.formCluster();
+    }
+
+    @Override
+    public void joinCluster(FormationOutput.Join output) {
+        joinNodes = output.members();
+    }
+
+    @Override
+    public void advertise(FormationOutput.Advertise output) {
+        advertisedState = output.advertisedState().toBytes();
+        if (output.advertisedState().clusterId() != 0) {
+            node.onClusterAssigned(output.advertisedState().clusterId(), lastRecord);
+        }
+    }
+
+    @Override
+    public void dissolve(FormationOutput.Dissolve output) {
+        node.onExpelled();
+    }
+
+    @Override
+    public void reportStatus(FormationOutput.ReportStatus output) {
+        // told to people only
+    }
+
+    @Override
+    public void readRecord(FormationOutput.ReadRecord output) {
+        world.recordStore.read(node, this::onStoreReply, this::onStoreFailure);
+    }
+
+    @Override
+    public void writeRecord(FormationOutput.WriteRecord output) {
+        world.recordStore.compareAndSet(node, output.next(), this::onStoreReply, this::onStoreFailure);
+    }
+
+    private void onStoreReply(ClusterRecord current) {
+        lastRecord = current;
+        execute(protocol.onRecordReceived(node.localClockNanos(), current, Collections.emptySortedSet()));
+    }
+
+    private void onStoreFailure() {
+        execute(protocol.onRecordFailure(node.localClockNanos(), "no reply from the store"));
+    }
+
+    /** The cluster that it is of, confirmed or not; 0 if it is of none. */
+    long clusterId() {
+        return protocol.advertisedState().clusterId();
+    }
+
+    @Override
+    public String toString() {
+        return protocol.advertisedState() + " " + protocol.statusText();
+    }
+}

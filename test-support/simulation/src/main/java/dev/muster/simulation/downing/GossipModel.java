@@ -1,0 +1,314 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.downing.Phase;
+import dev.muster.membership.downing.Voter;
+import dev.muster.simulation.StateDigest;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.ToIntFunction;
+
+/**
+ * What Pekko's members tell each other, as in its {@code GossipModel}, {@code Reachability} and {@code VectorClock}: who is a member and
+ * in which phase, who does not reach whom, who has seen this, and which changes are in it. Runs go by their numbers in {@link
+ * NodeTable}. Never changes once it is made; a change is a new one.
+ */
+@SuppressWarnings("EnumOrdinal") // an index that lasts no longer than the run
+public final class GossipModel {
+    private static final Phase[] PHASES = Phase.values();
+    private static final int DOWN = Phase.DOWN.ordinal();
+    private static final int EXITING = Phase.EXITING.ordinal();
+
+    /** How two versions relate. */
+    enum VersionOrder {
+        SAME,
+        BEFORE,
+        AFTER,
+        CONCURRENT
+    }
+
+    private final long[] byPhase;
+    private final int[] upNumbers;
+    private final long[] unreachable;
+    private final long[] terminated;
+    private final int[] observerVersions;
+    private final int[] vectorClock;
+    private long tombstones;
+    private long seen;
+
+    /** Nobody is a member yet. */
+    GossipModel(int nodeCount) {
+        byPhase = new long[PHASES.length];
+        upNumbers = new int[nodeCount];
+        Arrays.fill(upNumbers, Voter.NOT_YET);
+        unreachable = new long[nodeCount];
+        terminated = new long[nodeCount];
+        observerVersions = new int[nodeCount];
+        vectorClock = new int[nodeCount];
+    }
+
+    private GossipModel(GossipModel from) {
+        byPhase = from.byPhase.clone();
+        upNumbers = from.upNumbers.clone();
+        unreachable = from.unreachable.clone();
+        terminated = from.terminated.clone();
+        observerVersions = from.observerVersions.clone();
+        vectorClock = from.vectorClock.clone();
+        tombstones = from.tombstones;
+        seen = from.seen;
+    }
+
+    // ---- who is in it
+
+    public long membersIn(Phase phase) {
+        return byPhase[phase.ordinal()];
+    }
+
+    public long membersIn(Phase first, Phase other) {
+        return membersIn(first) | membersIn(other);
+    }
+
+    public long members() {
+        long members = 0;
+        for (long phaseMembers : byPhase) {
+            members |= phaseMembers;
+        }
+        return members;
+    }
+
+    public boolean isMember(int nodeIndex) {
+        return BitMasks.contains(members(), nodeIndex);
+    }
+
+    /** Whether it was a member and never will be again. */
+    boolean isRemoved(int nodeIndex) {
+        return BitMasks.contains(tombstones, nodeIndex);
+    }
+
+    Phase phase(int nodeIndex) {
+        for (Phase phase : PHASES) {
+            if (BitMasks.contains(membersIn(phase), nodeIndex)) {
+                return phase;
+            }
+        }
+        throw new IllegalArgumentException("nodeIndex must belong to a member, was " + nodeIndex);
+    }
+
+    int upNumber(int nodeIndex) {
+        return upNumbers[nodeIndex];
+    }
+
+    public long seen() {
+        return seen;
+    }
+
+    /** Whom {@code observer} does not reach, or knows to have ended. */
+    long unreachableFrom(int observer) {
+        return unreachable[observer] | terminated[observer];
+    }
+
+    boolean isTerminated(int observer, int subject) {
+        return BitMasks.contains(terminated[observer], subject);
+    }
+
+    /** Who is not reached by somebody of {@code observers}. */
+    public long unreachableFromAny(long observers) {
+        long all = 0;
+        for (long remaining = observers & members(); remaining != 0; remaining &= remaining - 1) {
+            all |= unreachableFrom(Long.numberOfTrailingZeros(remaining));
+        }
+        return all;
+    }
+
+    // ---- changes
+
+    /** The same with {@code nodeIndex} in another phase, a member or not. */
+    GossipModel withPhase(int nodeIndex, Phase phase) {
+        GossipModel next = new GossipModel(this);
+        next.setPhase(nodeIndex, phase);
+        if (phase == Phase.DOWN) {
+            next.seen &= ~BitMasks.of(nodeIndex);
+        }
+        return next;
+    }
+
+    /** The same with {@code nodeIndex} up, the youngest or not. */
+    GossipModel withUp(int nodeIndex, int upNumber) {
+        GossipModel next = withPhase(nodeIndex, Phase.UP);
+        next.upNumbers[nodeIndex] = upNumber;
+        return next;
+    }
+
+    private void setPhase(int nodeIndex, Phase phase) {
+        for (int each = 0; each < byPhase.length; each++) {
+            byPhase[each] &= ~BitMasks.of(nodeIndex);
+        }
+        byPhase[phase.ordinal()] |= BitMasks.of(nodeIndex);
+    }
+
+    /** The same without {@code nodeIndex}, which never comes back. */
+    GossipModel withoutMember(int nodeIndex) {
+        GossipModel next = new GossipModel(this);
+        long others = ~BitMasks.of(nodeIndex);
+        for (int each = 0; each < byPhase.length; each++) {
+            next.byPhase[each] &= others;
+        }
+        next.seen &= others;
+        next.tombstones |= ~others;
+        next.vectorClock[nodeIndex] = 0;
+        next.retainNodes(others);
+        return next;
+    }
+
+    /** Keeps what is said by and about these only. */
+    private void retainNodes(long allowed) {
+        for (int nodeIndex = 0; nodeIndex < observerVersions.length; nodeIndex++) {
+            boolean isAllowed = BitMasks.contains(allowed, nodeIndex);
+            unreachable[nodeIndex] &= isAllowed ? allowed : 0;
+            terminated[nodeIndex] &= isAllowed ? allowed : 0;
+            observerVersions[nodeIndex] = isAllowed ? observerVersions[nodeIndex] : 0;
+            upNumbers[nodeIndex] = isAllowed ? upNumbers[nodeIndex] : Voter.NOT_YET;
+        }
+    }
+
+    /** The same with what {@code observer} finds now. */
+    GossipModel withReachability(int observer, long unreachableNow, long terminatedNow) {
+        GossipModel next = new GossipModel(this);
+        next.unreachable[observer] = unreachableNow;
+        next.terminated[observer] = terminatedNow;
+        next.observerVersions[observer]++;
+        return next;
+    }
+
+    /** A new version by {@code author}, which only those of {@code seenBy} have seen. */
+    GossipModel withNewVersion(int author, long seenBy) {
+        GossipModel next = new GossipModel(this);
+        next.vectorClock[author]++;
+        next.seen = seenBy;
+        return next;
+    }
+
+    GossipModel withSeenBy(long others) {
+        if ((seen | others) == seen) {
+            return this;
+        }
+        GossipModel next = new GossipModel(this);
+        next.seen |= others;
+        return next;
+    }
+
+    // ---- versions
+
+    /** How this version relates to {@code other}. */
+    VersionOrder compare(GossipModel other) {
+        boolean hasMore = false;
+        boolean hasLess = false;
+        for (int nodeIndex = 0; nodeIndex < vectorClock.length; nodeIndex++) {
+            hasMore |= vectorClock[nodeIndex] > other.vectorClock[nodeIndex];
+            hasLess |= vectorClock[nodeIndex] < other.vectorClock[nodeIndex];
+        }
+        if (hasMore) {
+            return hasLess ? VersionOrder.CONCURRENT : VersionOrder.AFTER;
+        }
+        return hasLess ? VersionOrder.BEFORE : VersionOrder.SAME;
+    }
+
+    /** Two versions of which neither has all of the other: whoever is removed in one that had to be, is. */
+    GossipModel merge(GossipModel other) {
+        GossipModel merged = new GossipModel(this);
+        merged.tombstones |= other.tombstones;
+        merged.seen = 0;
+        merged.mergeMembers(this, other);
+        long members = merged.members();
+        for (int nodeIndex = 0; nodeIndex < observerVersions.length; nodeIndex++) {
+            if (other.observerVersions[nodeIndex] >= observerVersions[nodeIndex]) {
+                merged.unreachable[nodeIndex] = other.unreachable[nodeIndex];
+                merged.terminated[nodeIndex] = other.terminated[nodeIndex];
+                merged.observerVersions[nodeIndex] = other.observerVersions[nodeIndex];
+            }
+            boolean isGone = BitMasks.contains(merged.tombstones, nodeIndex)
+                    || isPruned(other, nodeIndex)
+                    || other.isPruned(this, nodeIndex);
+            merged.vectorClock[nodeIndex] = isGone ? 0 : Math.max(vectorClock[nodeIndex], other.vectorClock[nodeIndex]);
+        }
+        merged.retainNodes(members);
+        return merged;
+    }
+
+    /** Whether {@code nodeIndex} was removed there, as it is down or exits here and is no member there. */
+    private boolean isPruned(GossipModel otherGossip, int nodeIndex) {
+        return BitMasks.contains(byPhase[DOWN] | byPhase[EXITING], nodeIndex) && !otherGossip.isMember(nodeIndex);
+    }
+
+    /** Of two phases the one further on; who is in one only stays, unless it was to be removed. */
+    private void mergeMembers(GossipModel first, GossipModel other) {
+        long both = first.members() & other.members();
+        long unassigned = ((first.members() | other.members()) & ~tombstones) | both;
+        for (int each = byPhase.length - 1; each >= 0; each--) {
+            long inPhase = (first.byPhase[each] | other.byPhase[each]) & unassigned;
+            unassigned &= ~inPhase;
+            boolean isFinal = each == DOWN || each == EXITING;
+            byPhase[each] = isFinal ? inPhase & both : inPhase;
+            for (long remaining = inPhase; remaining != 0; remaining &= remaining - 1) {
+                int nodeIndex = Long.numberOfTrailingZeros(remaining);
+                int firstUpNumber =
+                        BitMasks.contains(first.byPhase[each], nodeIndex) ? first.upNumbers[nodeIndex] : Voter.NOT_YET;
+                int otherUpNumber =
+                        BitMasks.contains(other.byPhase[each], nodeIndex) ? other.upNumbers[nodeIndex] : Voter.NOT_YET;
+                upNumbers[nodeIndex] = Math.min(firstUpNumber, otherUpNumber);
+            }
+        }
+    }
+
+    /** Whether both say the same of the members, whoever has seen it. */
+    public boolean hasSameView(GossipModel other) {
+        return Arrays.equals(byPhase, other.byPhase)
+                && Arrays.equals(upNumbers, other.upNumbers)
+                && Arrays.equals(unreachable, other.unreachable)
+                && Arrays.equals(terminated, other.terminated)
+                && seen == other.seen;
+    }
+
+    /** Digests these as far as they differ from each other: of versions and ages only the order counts. */
+    public static void addToDigest(List<GossipModel> gossips, StateDigest digest) {
+        for (GossipModel gossip : gossips) {
+            for (long phaseMembers : gossip.byPhase) {
+                digest.add(phaseMembers);
+            }
+            digest.add(gossip.seen);
+            digest.add(gossip.tombstones);
+            for (int nodeIndex = 0; nodeIndex < gossip.vectorClock.length; nodeIndex++) {
+                int index = nodeIndex;
+                digest.add(gossip.unreachable[nodeIndex]);
+                digest.add(gossip.terminated[nodeIndex]);
+                digest.add(computeRank(gossips, gossip, each -> each.vectorClock[index]));
+                digest.add(computeRank(gossips, gossip, each -> each.observerVersions[index]));
+                for (int other = 0; other < nodeIndex; other++) {
+                    digest.add(Integer.compare(gossip.upNumbers[nodeIndex], gossip.upNumbers[other]));
+                }
+            }
+        }
+    }
+
+    private static long computeRank(
+            List<GossipModel> gossips, GossipModel gossip, ToIntFunction<GossipModel> versionOf) {
+        int own = versionOf.applyAsInt(gossip);
+        long lower = 0;
+        for (int index = 0; index < gossips.size(); index++) {
+            lower |= versionOf.applyAsInt(gossips.get(index)) < own ? BitMasks.of(index) : 0;
+        }
+        return own == 0 ? -1 : lower;
+    }
+
+    @Override
+    public String toString() {
+        StringBuilder text = new StringBuilder();
+        BitMasks.forEach(members(), nodeIndex -> {
+            text.append(nodeIndex).append(' ').append(phase(nodeIndex));
+            if (unreachableFrom(nodeIndex) != 0) {
+                text.append(" cannot reach ").append(Long.toBinaryString(unreachableFrom(nodeIndex)));
+            }
+            text.append(BitMasks.contains(seen, nodeIndex) ? ", " : "?, ");
+        });
+        return text + Arrays.toString(vectorClock);
+    }
+}

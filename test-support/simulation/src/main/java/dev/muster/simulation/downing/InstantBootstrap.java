@@ -1,0 +1,30 @@
+package dev.muster.simulation.downing;
+
+import java.util.List;
+
+/** Brings a new cluster to where all are up and have seen it, without letting time pass. */
+final class InstantBootstrap {
+    private static final int MAX_ROUNDS = 20;
+
+    private InstantBootstrap() {}
+
+    static void formConvergedCluster(List<SimulatedDowningNode> nodes) {
+        ClusterDaemonModel first = nodes.get(0).daemon;
+        first.formCluster();
+        for (SimulatedDowningNode node : nodes) {
+            if (node.daemon != first && first.handleJoinRequest(node.nodeIndex)) {
+                node.daemon.onWelcome(first.gossip());
+            }
+        }
+        for (int round = 0; round < MAX_ROUNDS; round++) {
+            first.runLeaderActions();
+            for (SimulatedDowningNode from : nodes) {
+                for (SimulatedDowningNode to : nodes) {
+                    if (from != to) {
+                        to.daemon.receiveGossip(from.nodeIndex, from.daemon.gossip());
+                    }
+                }
+            }
+        }
+    }
+}

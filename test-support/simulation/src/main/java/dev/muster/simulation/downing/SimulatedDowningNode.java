@@ -1,0 +1,377 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.downing.Phase;
+import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.DowningCodec;
+import dev.muster.membership.lease.DowningOutput;
+import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.simulation.downing.SimulatedFrame.PekkoMessage;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** One run: the real core of downing, and stand-ins for what it stands between. Does what the actors do in a real node. */
+final class SimulatedDowningNode implements SimulatedDowningHandler {
+    private static final DowningCodec CODEC = new DowningCodec("simulation");
+    private static final int FANOUT_WITHOUT_CONVERGENCE = 3;
+
+    final int nodeIndex;
+    final String name;
+    final ClusterDaemonModel daemon;
+    private final DowningStateMachine downing;
+    private final DowningWorld world;
+    private final SimulatedFailureDetector detector;
+    private final ShardRegionModel region;
+    private final @Nullable FormationDriver formationDriver;
+    private final SplittableRandom random;
+    private final double clockRate;
+    private long lastSentSequence;
+    private final long[] lastReceivedSequences;
+    private GossipModel reportedGossip;
+    private long fencedNodes;
+    private long unfencedLeaseExpiryNanos;
+    private long exitDeadlineNanos;
+    private long reportedDetectorVersion;
+    private long clusterId;
+    private boolean isTerminated;
+
+    SimulatedDowningNode(DowningWorld world, int nodeIndex) {
+        this.world = world;
+        this.nodeIndex = nodeIndex;
+        this.name = NodeTable.hostName(world.nodeTable.addressOf(nodeIndex));
+        this.random = world.network.random("run " + nodeIndex);
+        this.clockRate = 1 + world.plan.maxClockDrift() * (2 * random.nextDouble() - 1);
+        this.daemon = new ClusterDaemonModel(world.nodeTable, nodeIndex, world.plan.weaklyUpTicks());
+        this.downing = new DowningStateMachine(
+                world.nodeTable.nodeId(nodeIndex), world.plan.settings(), localClockNanos(), world.disabledRules);
+        this.detector = world.createDetector(this);
+        this.region = new ShardRegionModel(world.shards, nodeIndex, (message, to) -> sendPekkoMessage(to, message));
+        this.lastReceivedSequences = new long[world.nodeTable.nodeCount];
+        this.reportedGossip = daemon.gossip();
+        this.unfencedLeaseExpiryNanos = localClockNanos();
+        this.formationDriver =
+                world.formationSetup == null ? null : new FormationDriver(world, this, world.formationSetup);
+    }
+
+    /** This run's own clock, which is not as fast as others. */
+    long localClockNanos() {
+        return (long) (world.network.nowNanos() * clockRate);
+    }
+
+    void start() {
+        world.network.start(name, (from, frame) -> receive(frame));
+        world.network.schedulePeriodicTimer(name, world.plan.tickNanos(), now -> tick());
+    }
+
+    /** Nothing of it acts any more. */
+    void terminate() {
+        isTerminated = true;
+        region.onTerminated();
+    }
+
+    boolean isTerminated() {
+        return isTerminated;
+    }
+
+    boolean hasLease() {
+        return !isTerminated && downing.hasLease(localClockNanos());
+    }
+
+    long hostedShards() {
+        return isTerminated ? 0 : region.hostedShards();
+    }
+
+    // ---- what happens to it
+
+    private void tick() {
+        if (daemon.isMember()) {
+            execute(downing.tick(localClockNanos()));
+            runMemberTasks();
+        } else if (formationDriver == null) {
+            if (world.shouldFormCluster(this)) {
+                formCluster();
+            } else {
+                sendToRandomAddress(new PekkoMessage.Join());
+            }
+        }
+        if (formationDriver != null && !isTerminated) {
+            formationDriver.tick();
+        }
+        if (!isTerminated) {
+            sendToRandomAddress(new PekkoMessage.Alive(detector.directlyHeardNodes()));
+            world.onEntityActivity(this);
+        }
+    }
+
+    /** The cluster that it is of; 0 where formation is not simulated, or if it is of none. */
+    long clusterId() {
+        return clusterId;
+    }
+
+    /** It is of that cluster: from now on downing has the record kept, if there is a store. */
+    void onClusterAssigned(long cluster, ClusterRecord lastRecord) {
+        boolean isFirstAssignment = clusterId == 0;
+        clusterId = cluster;
+        if (isFirstAssignment && world.formationSetup != null && world.formationSetup.hasStore()) {
+            if (lastRecord.clusterId() == cluster) {
+                onStoreReply(lastRecord);
+            } else {
+                onReadRecord(new DowningOutput.ReadRecord());
+            }
+        }
+    }
+
+    void formCluster() {
+        daemon.formCluster();
+        reportGossipChange();
+    }
+
+    /** Asks a member to let it join. */
+    void sendJoinRequest(int member) {
+        sendPekkoMessage(member, new PekkoMessage.Join());
+    }
+
+    private void runMemberTasks() {
+        fencedNodes &= daemon.gossip().members();
+        daemon.updateReachability(detector.findUnreachable(daemon.gossip().members()) | fencedNodes);
+        reportGossipChange();
+        reportDetectorChange();
+        daemon.runLeaderActions();
+        reportGossipChange();
+        if (daemon.isExiting()) {
+            exitIfHandOffDone();
+        } else if (region.isCoordinator(daemon.gossip()) && world.isRecognizedByMajority(this)) {
+            region.allocateShards(daemon.gossip(), localClockNanos() - unfencedLeaseExpiryNanos >= 0);
+        }
+        if (daemon.isTerminated()) {
+            world.terminateAndRestart(this);
+            return;
+        }
+        int fanout = daemon.isConverged() ? 1 : FANOUT_WITHOUT_CONVERGENCE;
+        for (int each = 0; each < fanout; each++) {
+            gossipToRandomPeer();
+        }
+    }
+
+    private void exitIfHandOffDone() {
+        exitDeadlineNanos = exitDeadlineNanos == 0 ? localClockNanos() + world.plan.maxExitNanos() : exitDeadlineNanos;
+        if (!daemon.isTerminated() && (region.hostedShards() == 0 || localClockNanos() - exitDeadlineNanos >= 0)) {
+            BitMasks.forEach(
+                    daemon.completeExit(), leader -> sendPekkoMessage(leader, new PekkoMessage.ExitingConfirmed()));
+        }
+    }
+
+    private void gossipToRandomPeer() {
+        long peers = daemon.gossipTargets();
+        if (peers != 0) {
+            for (int skipped = random.nextInt(Long.bitCount(peers)); skipped > 0; skipped--) {
+                peers &= peers - 1;
+            }
+            sendPekkoMessage(Long.numberOfTrailingZeros(peers), createGossipUpdate());
+        }
+    }
+
+    private PekkoMessage createGossipUpdate() {
+        return new PekkoMessage.GossipUpdate(daemon.gossip());
+    }
+
+    /** A connection to where {@code other} listens has ended, if this node held one. */
+    void onConnectionClosed(int other) {
+        if (downing.livenessConnectionTargets().contains(world.nodeTable.nodeId(other))) {
+            execute(downing.onConnectionClosed(localClockNanos(), world.nodeTable.nodeId(other)));
+        }
+    }
+
+    void leave() {
+        daemon.leave(nodeIndex);
+        reportGossipChange();
+    }
+
+    /** The others hold it for gone. */
+    void onExpelled() {
+        if (daemon.isMember()) {
+            daemon.down(nodeIndex);
+            reportGossipChange();
+        } else {
+            world.terminateAndRestart(this);
+        }
+    }
+
+    private void receive(SimulatedFrame frame) {
+        if (frame instanceof SimulatedFrame.DowningPacket downingPacket) {
+            DowningCodec.Packet packet = CODEC.decode(downingPacket.bytes().array());
+            detector.onHeardFrom(world.nodeTable.indexOf(packet.from()), 0);
+            execute(downing.receive(localClockNanos(), packet.from(), packet.message()));
+        } else if (frame instanceof SimulatedFrame.PekkoEnvelope envelope) {
+            if (envelope.to() == nodeIndex && envelope.sequence() > lastReceivedSequences[envelope.from()]) {
+                lastReceivedSequences[envelope.from()] = envelope.sequence();
+                receive(envelope.from(), envelope.message());
+            }
+        } else if (formationDriver != null
+                && (frame instanceof SimulatedFrame.FormationPacket || frame instanceof SimulatedFrame.Advertisement)) {
+            formationDriver.receive(frame);
+        } else {
+            detector.receive(frame);
+        }
+        if (!isTerminated) {
+            world.checkSingleOwner(this);
+        }
+    }
+
+    private void receive(int from, PekkoMessage message) {
+        if (message instanceof PekkoMessage.Quarantined) {
+            if (daemon.isMember()) {
+                execute(downing.onQuarantined(localClockNanos(), world.nodeTable.nodeId(from)));
+            } else {
+                world.terminateAndRestart(this);
+            }
+        } else if (daemon.gossip().isRemoved(from)) {
+            sendPekkoMessage(from, new PekkoMessage.Quarantined());
+        } else {
+            detector.onHeardFrom(from, message instanceof PekkoMessage.Alive alive ? alive.heardNodes() : 0);
+            handlePekkoMessage(from, message);
+        }
+    }
+
+    private void handlePekkoMessage(int from, PekkoMessage message) {
+        if (message instanceof PekkoMessage.GossipUpdate gossipUpdate) {
+            if (daemon.receiveGossip(from, gossipUpdate.gossip())) {
+                sendPekkoMessage(from, createGossipUpdate());
+            }
+            reportGossipChange();
+        } else if (message instanceof PekkoMessage.Join) {
+            if (daemon.handleJoinRequest(from)) {
+                sendPekkoMessage(from, new PekkoMessage.Welcome(daemon.gossip()));
+            }
+            reportGossipChange();
+        } else if (message instanceof PekkoMessage.Welcome welcome) {
+            daemon.onWelcome(welcome.gossip());
+            reportGossipChange();
+        } else if (message instanceof PekkoMessage.ExitingConfirmed) {
+            daemon.onExitingConfirmed(from);
+        } else if (message instanceof PekkoMessage.HostShard command) {
+            if (daemon.isMember()) {
+                region.onHostShard(command);
+            }
+        } else if (message instanceof PekkoMessage.HandOffShard command) {
+            region.onHandOffShard(from, command);
+        } else if (message instanceof PekkoMessage.ShardStopped shardStopped) {
+            region.onShardStopped(from, shardStopped, daemon.gossip());
+        } else if (!(message instanceof PekkoMessage.Alive)) {
+            throw new AssertionError("unhandled " + message);
+        }
+    }
+
+    /** Shows the core what has changed. */
+    private void reportGossipChange() {
+        GossipModel next = daemon.gossip();
+        if (!isTerminated && daemon.isMember() && !next.hasSameView(reportedGossip)) {
+            world.checkNotSelfRemoved(this, reportedGossip.members() & ~next.members());
+            reportedGossip = next;
+            execute(downing.onViewChanged(
+                    localClockNanos(),
+                    ClusterViews.fromGossip(world.nodeTable, next, detector.statuses(), detector.isolation())));
+        }
+    }
+
+    /** Shows the core that the detector has changed its mind. */
+    private void reportDetectorChange() {
+        if (detector.version() != reportedDetectorVersion) {
+            reportedDetectorVersion = detector.version();
+            execute(downing.onViewChanged(
+                    localClockNanos(),
+                    ClusterViews.fromGossip(
+                            world.nodeTable, reportedGossip, detector.statuses(), detector.isolation())));
+        }
+    }
+
+    // ---- what it does
+
+    private void sendPekkoMessage(int to, PekkoMessage message) {
+        if (daemon.gossip().isRemoved(to) && !(message instanceof PekkoMessage.Quarantined)) {
+            return;
+        }
+        lastSentSequence++;
+        world.network.send(
+                name,
+                NodeTable.hostName(world.nodeTable.addressOf(to)),
+                new SimulatedFrame.PekkoEnvelope(nodeIndex, to, lastSentSequence, message));
+    }
+
+    /** Tells whoever listens at some address now: what was sent to a process never reaches the next one there. */
+    private void sendToRandomAddress(PekkoMessage message) {
+        world.findNodeAt(random.nextInt(world.nodeTable.addressCount))
+                .ifPresent(recipient -> sendPekkoMessage(recipient.nodeIndex, message));
+    }
+
+    private void execute(List<DowningOutput> outputs) {
+        for (DowningOutput output : outputs) {
+            if (!isTerminated) {
+                output.dispatchTo(this);
+            }
+        }
+    }
+
+    @Override
+    public void onSend(DowningOutput.Send output) {
+        byte[] bytes = CODEC.encode(new DowningCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
+        world.network.send(name, output.to().host(), new SimulatedFrame.DowningPacket(ByteBuffer.wrap(bytes)));
+    }
+
+    @Override
+    public void onProbePort(DowningOutput.ProbePort output) {
+        PortStatus portStatus = world.probePort(this, world.nodeTable.indexOf(output.node()));
+        long waitNanos = portStatus == PortStatus.INCONCLUSIVE ? world.plan.tickNanos() : DowningWorld.MILLISECOND;
+        world.network.scheduleTimer(
+                name, waitNanos, () -> execute(downing.onPortProbed(localClockNanos(), output.node(), portStatus)));
+    }
+
+    @Override
+    public void onRemovedUnfenced(DowningOutput.RemovedUnfenced output) {
+        world.coverage.increment("unfenced");
+        unfencedLeaseExpiryNanos = Math.max(unfencedLeaseExpiryNanos, output.expiryNanos());
+    }
+
+    @Override
+    public void onFenced(DowningOutput.Fenced output) {
+        int victim = world.nodeTable.indexOf(output.node());
+        fencedNodes |= BitMasks.of(victim);
+        world.checkFencedNodeHasNoLease(this, victim);
+    }
+
+    @Override
+    public void onDown(DowningOutput.Down output) {
+        world.checkDecision(this, output.decision());
+        output.decision().victims().forEach(victim -> daemon.down(world.nodeTable.indexOf(victim)));
+        reportGossipChange();
+    }
+
+    @Override
+    public void onReadRecord(DowningOutput.ReadRecord output) {
+        world.recordStore.read(this, this::onStoreReply, () -> execute(downing.onStoreFailure(localClockNanos())));
+    }
+
+    @Override
+    public void onWriteRecord(DowningOutput.WriteRecord output) {
+        ClusterRecord next = output.next();
+        world.recordStore.compareAndSet(
+                this,
+                new ClusterRecord(next.revision(), clusterId, next.voters(), next.out()),
+                this::onStoreReply,
+                () -> execute(downing.onStoreFailure(localClockNanos())));
+    }
+
+    private void onStoreReply(ClusterRecord current) {
+        execute(downing.onStoreReply(localClockNanos(), current));
+    }
+
+    @Override
+    public String toString() {
+        return "\n    " + nodeIndex + (isTerminated ? " terminated" : hasLease() ? " leased" : "") + " hosts "
+                + Long.toBinaryString(hostedShards()) + ": " + daemon.gossip()
+                + (BitMasks.contains(daemon.gossip().membersIn(Phase.UP), nodeIndex) ? "" : " not up")
+                + (formationDriver == null ? "" : " " + formationDriver);
+    }
+}

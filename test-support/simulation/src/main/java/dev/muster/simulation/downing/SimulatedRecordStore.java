@@ -1,0 +1,89 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.ClusterRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * The store that all nodes share, wherever the network is cut: one record, replaced only by who knows it. Some questions are dealt with only
+ * after whoever asked has given up, some answers are lost, and now and then some nodes or all do not reach it.
+ */
+final class SimulatedRecordStore {
+    private static final long REQUEST_TIMEOUT_NANOS = 2_000 * DowningWorld.MILLISECOND;
+    private static final long MAX_DELAY_NANOS = 20 * DowningWorld.MILLISECOND;
+    private static final long MAX_SLOW_REQUEST_NANOS = 6_000 * DowningWorld.MILLISECOND;
+    private static final int MAX_OUTAGES = 3;
+
+    private final DowningWorld world;
+    private final SplittableRandom random;
+    private final List<StoreOutage> outages = new ArrayList<>();
+    private ClusterRecord currentRecord = ClusterRecord.NONE;
+
+    /** Nobody at these addresses reaches the store in that time. */
+    private record StoreOutage(long fromNanos, long untilNanos, long addresses) {}
+
+    SimulatedRecordStore(DowningWorld world) {
+        this.world = world;
+        this.random = world.network.random("store");
+        long chaosNanos = world.plan.chaosNanos();
+        for (int count = random.nextInt(MAX_OUTAGES + 1); count > 0; count--) {
+            long fromNanos = random.nextLong(chaosNanos);
+            long addresses = random.nextBoolean() ? -1 : random.nextLong();
+            outages.add(new StoreOutage(fromNanos, fromNanos + random.nextLong(1 + chaosNanos - fromNanos), addresses));
+        }
+    }
+
+    /** Tells {@code onReply} the present record, or calls {@code onTimeout}. */
+    void read(SimulatedDowningNode caller, Consumer<ClusterRecord> onReply, Runnable onTimeout) {
+        sendRequest(caller, record -> record, onReply, onTimeout);
+    }
+
+    /** Replaces the record by {@code next} if that follows on it. */
+    void compareAndSet(
+            SimulatedDowningNode caller, ClusterRecord next, Consumer<ClusterRecord> onReply, Runnable onTimeout) {
+        sendRequest(caller, record -> record.revision() == next.revision() - 1 ? next : record, onReply, onTimeout);
+    }
+
+    private void sendRequest(
+            SimulatedDowningNode caller,
+            UnaryOperator<ClusterRecord> change,
+            Consumer<ClusterRecord> onReply,
+            Runnable onTimeout) {
+        int percentile = random.nextInt(100);
+        long requestDelayNanos = 1 + random.nextLong(percentile < 3 ? MAX_SLOW_REQUEST_NANOS : MAX_DELAY_NANOS);
+        long replyDelayNanos = 1 + random.nextLong(MAX_DELAY_NANOS);
+        boolean isReachable = isReachable(caller);
+        boolean getsReply =
+                isReachable && percentile < 95 && requestDelayNanos + replyDelayNanos < REQUEST_TIMEOUT_NANOS;
+        long sentNanos = world.network.nowNanos();
+        if (isReachable) {
+            world.network.scheduleAt(sentNanos + requestDelayNanos, () -> {
+                currentRecord = change.apply(currentRecord);
+                ClusterRecord found = currentRecord;
+                if (getsReply && !caller.isTerminated()) {
+                    world.network.scheduleTimer(caller.name, replyDelayNanos, () -> onReply.accept(found));
+                }
+            });
+        }
+        if (!getsReply) {
+            world.network.scheduleTimer(caller.name, REQUEST_TIMEOUT_NANOS, onTimeout);
+        }
+    }
+
+    private boolean isReachable(SimulatedDowningNode caller) {
+        long nowNanos = world.network.nowNanos();
+        int address = world.nodeTable.addressOf(caller.nodeIndex);
+        return outages.stream()
+                .noneMatch(storeOutage -> BitMasks.contains(storeOutage.addresses(), address)
+                        && nowNanos >= storeOutage.fromNanos()
+                        && nowNanos < storeOutage.untilNanos());
+    }
+
+    @Override
+    public String toString() {
+        return currentRecord.toString();
+    }
+}

@@ -1,0 +1,111 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.Isolation;
+import dev.muster.membership.swim.Status;
+import java.util.Arrays;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+
+/**
+ * A cheap stand-in for SWIM: a run is alive if it was heard lately, here or by somebody who was, and of each address only the newest
+ * run is known.
+ */
+final class TimeoutDetector implements SimulatedFailureDetector {
+    private static final long NEVER = Long.MIN_VALUE / 2;
+
+    private final NodeTable nodeTable;
+    private final int self;
+    private final long timeoutNanos;
+    private final LongSupplier clock;
+    private final long[] lastDirectNanos;
+    private final long[] lastIndirectNanos;
+
+    /** Doubts who was silent for {@code timeoutNanos}, counted from when it became a member if nothing was heard of it. */
+    TimeoutDetector(NodeTable nodeTable, int self, long timeoutNanos, LongSupplier clock) {
+        this.nodeTable = nodeTable;
+        this.self = self;
+        this.timeoutNanos = timeoutNanos;
+        this.clock = clock;
+        this.lastDirectNanos = new long[nodeTable.nodeCount];
+        this.lastIndirectNanos = new long[nodeTable.nodeCount];
+        Arrays.fill(lastDirectNanos, NEVER);
+        Arrays.fill(lastIndirectNanos, NEVER);
+    }
+
+    @Override
+    public void onHeardFrom(int nodeIndex, long heardBySender) {
+        long nowNanos = clock.getAsLong();
+        lastDirectNanos[nodeIndex] = nowNanos;
+        BitMasks.forEach(heardBySender, other -> lastIndirectNanos[other] = nowNanos);
+    }
+
+    @Override
+    public void receive(SimulatedFrame frame) {
+        throw new AssertionError("unexpected frame " + frame);
+    }
+
+    @Override
+    public long directlyHeardNodes() {
+        return nodesSeenWithinTimeout(lastDirectNanos);
+    }
+
+    private long nodesSeenWithinTimeout(long[] lastNanos) {
+        long nowNanos = clock.getAsLong();
+        long recent = BitMasks.of(self);
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            recent |= nowNanos - lastNanos[nodeIndex] < timeoutNanos ? BitMasks.of(nodeIndex) : 0;
+        }
+        return recent;
+    }
+
+    @Override
+    public long findUnreachable(long members) {
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            boolean isNew = BitMasks.contains(members, nodeIndex) && lastDirectNanos[nodeIndex] == NEVER;
+            lastDirectNanos[nodeIndex] = isNew ? clock.getAsLong() : lastDirectNanos[nodeIndex];
+        }
+        return members & ~directlyHeardNodes();
+    }
+
+    @Override
+    public SortedMap<NodeId, Status> statuses() {
+        SortedMap<NodeId, Status> statuses = new TreeMap<>();
+        long alive = directlyHeardNodes() | nodesSeenWithinTimeout(lastIndirectNanos);
+        for (int address = 0; address < nodeTable.addressCount; address++) {
+            int newest = newestKnownNodeAt(address);
+            if (newest >= 0) {
+                statuses.put(
+                        nodeTable.nodeId(newest), BitMasks.contains(alive, newest) ? Status.ALIVE : Status.UNREACHABLE);
+            }
+        }
+        return statuses;
+    }
+
+    @Override
+    public long version() {
+        long known = 0;
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            known |= lastDirectNanos[nodeIndex] != NEVER || lastIndirectNanos[nodeIndex] != NEVER
+                    ? BitMasks.of(nodeIndex)
+                    : 0;
+        }
+        return 31 * known + (directlyHeardNodes() | nodesSeenWithinTimeout(lastIndirectNanos));
+    }
+
+    private int newestKnownNodeAt(int address) {
+        int newest = -1;
+        for (int nodeIndex = address; nodeIndex < nodeTable.nodeCount; nodeIndex += nodeTable.addressCount) {
+            newest = nodeIndex == self || lastDirectNanos[nodeIndex] != NEVER || lastIndirectNanos[nodeIndex] != NEVER
+                    ? nodeIndex
+                    : newest;
+        }
+        return newest;
+    }
+
+    @Override
+    public Isolation isolation() {
+        return directlyHeardNodes() == BitMasks.of(self) ? Isolation.ISOLATED : Isolation.CONNECTED;
+    }
+}

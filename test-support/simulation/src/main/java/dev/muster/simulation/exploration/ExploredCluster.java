@@ -1,0 +1,331 @@
+package dev.muster.simulation.exploration;
+
+import dev.muster.membership.downing.Phase;
+import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.simulation.StateDigest;
+import dev.muster.simulation.downing.BitMasks;
+import dev.muster.simulation.downing.ClusterDaemonModel;
+import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
+import dev.muster.simulation.downing.ExplorationScenario;
+import dev.muster.simulation.downing.ExplorationScenario.Disturbance;
+import dev.muster.simulation.downing.GossipModel;
+import dev.muster.simulation.downing.LinkSets;
+import dev.muster.simulation.downing.NodeTable;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+
+/**
+ * A small cluster in rounds. In each, those who run renew their leases, hear each other where links are open, tell who is silent,
+ * gossip, and lead; so between two disturbances everything follows. What comes to a paused run waits.
+ */
+final class ExploredCluster {
+    final ExplorationScenario scenario;
+    final NodeTable nodeTable;
+    private final ExploredNode[] nodes;
+    private final Queue<Envelope> inFlight = new ArrayDeque<>();
+    private int openLinks;
+    private int delayedLinks;
+    private long nowNanos;
+    private boolean isLeasePhaseDone;
+
+    record Envelope(int from, int to, LeaseMessage message) {}
+
+    ExploredCluster(ExplorationScenario scenario) {
+        this.scenario = scenario;
+        this.nodeTable = new NodeTable(scenario.nodes() + scenario.joiners(), 1);
+        this.nodes = new ExploredNode[nodeTable.nodeCount];
+        this.openLinks = (1 << (nodeTable.nodeCount * nodeTable.nodeCount)) - 1;
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            nodes[nodeIndex] = new ExploredNode(this, nodeIndex, new ClusterDaemonModel(nodeTable, nodeIndex, 2));
+        }
+        nodes[0].isRunning = true;
+        nodes[0].daemon.formCluster();
+        for (int nodeIndex = 1; nodeIndex < scenario.nodes(); nodeIndex++) {
+            join(nodeIndex);
+        }
+    }
+
+    private ExploredCluster(ExploredCluster from) {
+        scenario = from.scenario;
+        nodeTable = from.nodeTable;
+        openLinks = from.openLinks;
+        delayedLinks = from.delayedLinks;
+        nowNanos = from.nowNanos;
+        isLeasePhaseDone = from.isLeasePhaseDone;
+        nodes = new ExploredNode[nodeTable.nodeCount];
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            nodes[nodeIndex] = from.nodes[nodeIndex].copyInto(this);
+        }
+    }
+
+    ExploredCluster copy() {
+        return new ExploredCluster(this);
+    }
+
+    // ---- disturbances
+
+    /** All that may be disturbed now. */
+    List<Disturbance> possibleDisturbances() {
+        List<Disturbance> all = new ArrayList<>();
+        for (Disturbance.Kind kind : scenario.kinds()) {
+            for (int target : possibleTargets(kind)) {
+                all.add(new Disturbance(kind, target));
+            }
+        }
+        return all;
+    }
+
+    private List<Integer> possibleTargets(Disturbance.Kind kind) {
+        List<Integer> choices = new ArrayList<>();
+        if (kind == Disturbance.Kind.LINKS) {
+            choices.addAll(LinkSets.of(nodeTable.nodeCount, scenario.linkMode()));
+            choices.remove((Integer) openLinks);
+            return choices;
+        }
+        for (int from = 0; from < nodeTable.nodeCount; from++) {
+            for (int to = 0; kind == Disturbance.Kind.DELAY && to < nodeTable.nodeCount; to++) {
+                if (from != to) {
+                    choices.add(from * nodeTable.nodeCount + to);
+                }
+            }
+            if (kind != Disturbance.Kind.DELAY && isPossible(kind, from)) {
+                choices.add(from);
+            }
+        }
+        return choices;
+    }
+
+    private boolean isPossible(Disturbance.Kind kind, int nodeIndex) {
+        return switch (kind) {
+            case PAUSE -> isAlive(nodeIndex);
+            case CRASH, LEAVE -> isAliveAndUnpaused(nodeIndex);
+            case JOIN ->
+                nodeIndex >= scenario.nodes() && !nodes[nodeIndex].isRunning && !nodes[nodeIndex].daemon.isMember();
+            case LINKS, DELAY -> false;
+        };
+    }
+
+    void applyDisturbance(Disturbance disturbance) {
+        int target = disturbance.target();
+        switch (disturbance.kind()) {
+            case LINKS -> openLinks = target;
+            case DELAY -> {
+                delayedLinks ^= 1 << target;
+                releaseHeldMessages(target % nodeTable.nodeCount);
+            }
+            case PAUSE -> {
+                nodes[target].isPaused = !nodes[target].isPaused;
+                releaseHeldMessages(target);
+            }
+            case CRASH -> nodes[target].isRunning = false;
+            case LEAVE -> {
+                nodes[target].daemon.leave(target);
+                nodes[target].reportGossipChange();
+            }
+            case JOIN -> join(target);
+        }
+    }
+
+    /** What waits for {@code nodeIndex} arrives, unless it still has to wait; what comes late comes twice. */
+    private void releaseHeldMessages(int nodeIndex) {
+        List<Envelope> held = List.copyOf(nodes[nodeIndex].heldMessages);
+        nodes[nodeIndex].heldMessages.clear();
+        inFlight.addAll(held);
+        inFlight.addAll(held);
+        deliverAll();
+    }
+
+    private void join(int nodeIndex) {
+        for (int other = 0; other < nodeTable.nodeCount; other++) {
+            if (other != nodeIndex
+                    && isAliveAndUnpaused(other)
+                    && isLinkOpen(nodeIndex, other)
+                    && isLinkOpen(other, nodeIndex)
+                    && nodes[other].daemon.handleJoinRequest(nodeIndex)) {
+                nodes[nodeIndex].isRunning = true;
+                nodes[nodeIndex].daemon.onWelcome(nodes[other].daemon.gossip());
+                nodes[other].reportGossipChange();
+                nodes[nodeIndex].reportGossipChange();
+                return;
+            }
+        }
+    }
+
+    // ---- a round
+
+    /** The next half of a round: in one they speak of leases, in the other Pekko does its part. */
+    void runHalfRound() {
+        isLeasePhaseDone = !isLeasePhaseDone;
+        if (isLeasePhaseDone) {
+            runLeasePhase();
+        } else {
+            runMembershipPhase();
+        }
+        checkSingleOwner();
+    }
+
+    private void runLeasePhase() {
+        nowNanos += ExplorationScenario.ROUND_NANOS;
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            if (isAliveAndUnpaused(nodeIndex)) {
+                nodes[nodeIndex].execute(nodes[nodeIndex].downing.tick(nowNanos));
+                deliverAll();
+            }
+        }
+    }
+
+    private void runMembershipPhase() {
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            if (isAliveAndUnpaused(nodeIndex)) {
+                nodes[nodeIndex].detectFailures();
+            }
+        }
+        gossipAllPairs();
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            if (isAliveAndUnpaused(nodeIndex)) {
+                runLeaderActions(nodeIndex);
+            }
+        }
+    }
+
+    private void gossipAllPairs() {
+        for (int from = 0; from < nodeTable.nodeCount; from++) {
+            for (int to = 0; to < nodeTable.nodeCount; to++) {
+                if (from != to
+                        && isAliveAndUnpaused(from)
+                        && BitMasks.contains(nodes[from].daemon.gossipTargets(), to)) {
+                    exchangeGossip(from, to);
+                }
+            }
+        }
+    }
+
+    private void exchangeGossip(int from, int to) {
+        if (isLinkOpen(from, to) && isAliveAndUnpaused(to)) {
+            boolean shouldReply = nodes[to].daemon.receiveGossip(from, nodes[from].daemon.gossip());
+            nodes[to].reportGossipChange();
+            if (shouldReply && isLinkOpen(to, from) && BitMasks.contains(nodes[to].daemon.gossipTargets(), from)) {
+                nodes[from].daemon.receiveGossip(to, nodes[to].daemon.gossip());
+                nodes[from].reportGossipChange();
+            }
+        }
+    }
+
+    private void runLeaderActions(int nodeIndex) {
+        ClusterDaemonModel daemon = nodes[nodeIndex].daemon;
+        daemon.runLeaderActions();
+        if (daemon.isExiting()
+                && !daemon.isTerminated()
+                && BitMasks.contains(daemon.gossip().seen(), nodeIndex)) {
+            BitMasks.forEach(daemon.completeExit(), leader -> {
+                if (isAliveAndUnpaused(leader) && isLinkOpen(nodeIndex, leader)) {
+                    nodes[leader].daemon.onExitingConfirmed(nodeIndex);
+                }
+            });
+        }
+        if (!daemon.isTerminated()) {
+            nodes[nodeIndex].reportGossipChange();
+        }
+    }
+
+    long nowNanos() {
+        return nowNanos;
+    }
+
+    /** Sends {@code envelope}, unless its link is cut. */
+    void send(Envelope envelope) {
+        if (isLinkOpen(envelope.from(), envelope.to())) {
+            inFlight.add(envelope);
+        }
+    }
+
+    void deliverAll() {
+        for (Envelope envelope = inFlight.poll(); envelope != null; envelope = inFlight.poll()) {
+            ExploredNode to = nodes[envelope.to()];
+            if (to.isRunning && (to.isPaused || isLinkDelayed(envelope.from(), envelope.to()))) {
+                Envelope newest = envelope;
+                to.heldMessages.removeIf(old -> old.from() == newest.from()
+                        && old.message().getClass() == newest.message().getClass());
+                to.heldMessages.add(envelope);
+            } else if (isAliveAndUnpaused(envelope.to())) {
+                to.execute(to.downing.receive(nowNanos, nodeTable.nodeId(envelope.from()), envelope.message()));
+            }
+        }
+    }
+
+    // ---- what must hold
+
+    /** What one takes over from another, that one must not act for any more. */
+    private void checkSingleOwner() {
+        for (int oldOwner = 0; oldOwner < nodeTable.nodeCount; oldOwner++) {
+            if (!hasLease(oldOwner)) {
+                continue;
+            }
+            for (int coordinator = 0; coordinator < nodeTable.nodeCount; coordinator++) {
+                GossipModel coordinatorGossip = nodes[coordinator].daemon.gossip();
+                boolean isReassigned = coordinator != oldOwner
+                        && isAlive(coordinator)
+                        && nodes[coordinator].reassignableAtNanos[oldOwner] <= nowNanos
+                        && BitMasks.contains(coordinatorGossip.membersIn(Phase.UP, Phase.LEAVING), coordinator);
+                for (int newOwner = 0; isReassigned && newOwner < nodeTable.nodeCount; newOwner++) {
+                    if (newOwner != oldOwner && coordinatorGossip.isMember(newOwner) && hasLease(newOwner)) {
+                        throw new DowningViolationException("nodes " + oldOwner + " and " + newOwner
+                                + " both hold a lease, although the shards of node " + oldOwner
+                                + " can be reassigned by node " + coordinator);
+                    }
+                }
+            }
+        }
+    }
+
+    boolean hasLease(int nodeIndex) {
+        return isAlive(nodeIndex) && nodes[nodeIndex].downing.hasLease(nowNanos);
+    }
+
+    boolean isAlive(int nodeIndex) {
+        return nodes[nodeIndex].isAlive();
+    }
+
+    boolean isAliveAndUnpaused(int nodeIndex) {
+        return isAlive(nodeIndex) && !nodes[nodeIndex].isPaused;
+    }
+
+    private boolean isLinkDelayed(int from, int to) {
+        return ((delayedLinks >>> (from * nodeTable.nodeCount + to)) & 1) != 0;
+    }
+
+    boolean isLinkOpen(int from, int to) {
+        return (openLinks >>> (from * nodeTable.nodeCount + to) & 1) != 0;
+    }
+
+    // ---- its state
+
+    StateDigest.Value digest() {
+        StateDigest digest = new StateDigest();
+        long horizonNanos = (4 + scenario.stableRounds()) * ExplorationScenario.ROUND_NANOS;
+        StateReflector reflector = new StateReflector(nowNanos, horizonNanos, digest);
+        List<GossipModel> gossips = new ArrayList<>();
+        digest.add(openLinks + ((long) delayedLinks << 32));
+        digest.add(isLeasePhaseDone ? 1 : 0);
+        for (ExploredNode node : nodes) {
+            node.addToDigest(digest, reflector, gossips);
+        }
+        GossipModel.addToDigest(gossips, digest);
+        return digest.value();
+    }
+
+    @Override
+    public String toString() {
+        StringBuilder text = new StringBuilder();
+        for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
+            text.append("\n    ")
+                    .append(nodeIndex)
+                    .append(isAlive(nodeIndex) ? "" : " terminated")
+                    .append(hasLease(nodeIndex) ? " leased " : " ")
+                    .append(nodes[nodeIndex].daemon.gossip());
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,231 @@
+package dev.muster.simulation.exploration;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.Judgement;
+import dev.muster.membership.downing.Picture;
+import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.simulation.StateDigest;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.RecordComponent;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies and digests of the core, by its fields, so that production code needs neither. Instants are digested as how long ago they
+ * are, up to a horizon beyond which nobody asks, so that a world in which nothing changes any more is one state.
+ */
+@SuppressWarnings({"EnumOrdinal", "unchecked"}) // a digest lasts no longer than the run
+final class StateReflector {
+    private static final String STATE_MACHINE_PACKAGE = DowningStateMachine.class.getPackageName();
+    private static final String TIMESTAMP_SUFFIX = "Nanos";
+    private static final Map<Class<?>, List<Field>> FIELDS = new HashMap<>();
+    private static final Map<Class<?>, Constructor<?>> CONSTRUCTORS = new HashMap<>();
+
+    private final long nowNanos;
+    private final long horizonNanos;
+    private List<Long> pendingVoteNumbers = List.of();
+    private final StateDigest digest;
+    private final Set<Object> digested = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** Digests what is so at {@code nowNanos}. */
+    StateReflector(long nowNanos, long horizonNanos, StateDigest digest) {
+        this.nowNanos = nowNanos;
+        this.horizonNanos = horizonNanos;
+        this.digest = digest;
+    }
+
+    // ---- copies
+
+    /** Gives {@code to}, which was made with the same arguments, the state of {@code from}. What is replaced and never changed is shared. */
+    static <M> M copy(M from, M to) {
+        copy(from, to, Collections.newSetFromMap(new IdentityHashMap<>()));
+        return to;
+    }
+
+    /** A part that several others use is copied once. */
+    private static void copy(Object from, Object to, Set<Object> visited) {
+        try {
+            for (Field field : fieldsOf(from.getClass())) {
+                Object value = field.get(from);
+                if (!Modifier.isFinal(field.getModifiers())) {
+                    field.set(to, value);
+                } else if (value instanceof Map<?, ?> map) {
+                    Map<Object, Object> target = (Map<Object, Object>) field.get(to);
+                    map.forEach((key, element) -> target.put(key, copyIfMutableRecord(element)));
+                } else if (value instanceof Collection<?> collection) {
+                    Collection<Object> target = (Collection<Object>) field.get(to);
+                    collection.forEach(element -> target.add(copyIfMutableRecord(element)));
+                } else if (value != null && isStatefulComponent(value) && visited.add(value)) {
+                    copy(value, field.get(to), visited);
+                }
+            }
+        } catch (IllegalAccessException failure) {
+            throw new AssertionError(failure);
+        }
+    }
+
+    /** Records of the core may hold collections that change. */
+    private static Object copyIfMutableRecord(Object value) {
+        if (!(value instanceof Record) || !isInStateMachinePackage(value) || value instanceof Decision) {
+            return value;
+        }
+        List<Field> fields = fieldsOf(value.getClass());
+        try {
+            Object[] arguments = new Object[fields.size()];
+            for (int index = 0; index < arguments.length; index++) {
+                Object part = fields.get(index).get(value);
+                arguments[index] = part instanceof TreeMap<?, ?> map
+                        ? new TreeMap<>(map)
+                        : part instanceof TreeSet<?> set ? new TreeSet<>(set) : part;
+            }
+            return constructorOf(value.getClass()).newInstance(arguments);
+        } catch (IllegalAccessException | InstantiationException | InvocationTargetException failure) {
+            throw new LinkageError("Failed to copy a record of the downing state machine", failure);
+        }
+    }
+
+    private static boolean isInStateMachinePackage(Object value) {
+        return value.getClass().getPackageName().equals(STATE_MACHINE_PACKAGE);
+    }
+
+    /** Whether it has a state of its own, such as the book of grants. */
+    private static boolean isStatefulComponent(@Nullable Object value) {
+        return value != null
+                && isInStateMachinePackage(value)
+                && !(value instanceof Record)
+                && !(value instanceof Enum);
+    }
+
+    private static List<Field> fieldsOf(Class<?> type) {
+        return FIELDS.computeIfAbsent(type, element -> {
+            List<Field> fields = Arrays.stream(element.getDeclaredFields())
+                    .filter(field -> !Modifier.isStatic(field.getModifiers()) && !field.isSynthetic())
+                    .toList();
+            fields.forEach(field -> field.setAccessible(true));
+            return fields;
+        });
+    }
+
+    private static Constructor<?> constructorOf(Class<?> type) {
+        return CONSTRUCTORS.computeIfAbsent(type, element -> {
+            Class<?>[] types = Arrays.stream(element.getRecordComponents())
+                    .map(RecordComponent::getType)
+                    .toArray(Class<?>[]::new);
+            try {
+                Constructor<?> constructor = element.getDeclaredConstructor(types);
+                constructor.setAccessible(true);
+                return constructor;
+            } catch (NoSuchMethodException impossible) {
+                throw new AssertionError(impossible);
+            }
+        });
+    }
+
+    // ---- digests
+
+    /** Adds all that {@code downing} remembers, and what waits for it. */
+    void addStateMachine(DowningStateMachine downing, List<LeaseMessage> heldMessages) {
+        pendingVoteNumbers = heldMessages.stream()
+                .filter(LeaseMessage.Vote.class::isInstance)
+                .map(LeaseMessage::number)
+                .toList();
+        addFields(downing);
+        heldMessages.forEach(message -> addValue("waiting", message));
+    }
+
+    /** Apart from what it was made with and the picture. */
+    private void addFields(Object component) {
+        try {
+            for (Field field : fieldsOf(component.getClass())) {
+                Object value = field.get(component);
+                boolean isConstant = Modifier.isFinal(field.getModifiers())
+                        && !(value instanceof Map)
+                        && !(value instanceof Collection)
+                        && !isStatefulComponent(value);
+                if (!isConstant && !isDerivedFromGossip(value)) {
+                    addValue(field.getName(), value);
+                }
+            }
+        } catch (IllegalAccessException failure) {
+            throw new AssertionError(failure);
+        }
+    }
+
+    /** What follows from the gossip, which is digested for itself. */
+    private static boolean isDerivedFromGossip(@Nullable Object value) {
+        return value instanceof Picture || value instanceof Judgement || value instanceof Census;
+    }
+
+    private void addValue(String name, @Nullable Object value) {
+        if (value instanceof Number number) {
+            addNumber(name, number.longValue());
+        } else if (value instanceof Boolean flag) {
+            digest.add(flag ? 1 : 0);
+        } else if (value instanceof Enum<?> constant) {
+            digest.add(constant.ordinal());
+        } else if (value instanceof NodeId node) {
+            digest.add(node.uid());
+        } else if (value instanceof Map<?, ?> map) {
+            map.forEach((key, element) -> {
+                addValue(name, key);
+                addValue(name, element);
+            });
+            digest.add(-1);
+        } else if (value instanceof Collection<?> collection) {
+            collection.forEach(element -> addValue(name, element));
+            digest.add(-2);
+        } else if (value instanceof Decision decision) {
+            addValue(name, decision.victims());
+        } else if (value instanceof LeaseMessage.Renew renewal) {
+            addValue(name, renewal.claims());
+        } else if (value instanceof Record record) {
+            addRecord(record);
+        } else if (value != null && isStatefulComponent(value)) {
+            if (digested.add(value)) {
+                addFields(value);
+            }
+        } else if (value != null) {
+            throw new AssertionError("cannot digest a " + value.getClass());
+        }
+    }
+
+    /** The number of a renewal matters only beside those of votes that are still to come. */
+    private void addNumber(String name, long number) {
+        if (name.endsWith(TIMESTAMP_SUFFIX)) {
+            digest.add(Math.max(-horizonNanos, number - nowNanos));
+        } else {
+            pendingVoteNumbers.forEach(vote -> digest.add(Long.compare(number, vote)));
+        }
+    }
+
+    /** A renewal of long ago that no quorum has granted is of no use any more. */
+    private void addRecord(Record record) {
+        try {
+            for (Field field : fieldsOf(record.getClass())) {
+                if (field.getName().equals("sentNanos") && field.getLong(record) <= nowNanos - horizonNanos) {
+                    return;
+                }
+            }
+            for (Field field : fieldsOf(record.getClass())) {
+                addValue(field.getName(), field.get(record));
+            }
+        } catch (IllegalAccessException failure) {
+            throw new AssertionError(failure);
+        }
+    }
+}

@@ -1,0 +1,210 @@
+package dev.muster.simulation.formation;
+
+import dev.muster.faults.Delay;
+import dev.muster.faults.FaultPlan;
+import dev.muster.faults.LinkFaults;
+import dev.muster.membership.ContactPoint;
+import dev.muster.membership.formation.ContactSource;
+import dev.muster.membership.formation.FormationSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+
+/**
+ * What happens to one race of starting nodes; all of it follows from the seed.
+ *
+ * @param addresses where nodes run
+ * @param settings of every node
+ * @param actualContacts the right contact points
+ * @param startTimesNanos when each node starts first
+ * @param crashes of nodes, at times of their own
+ * @param triggeredCrashes crashes of whoever takes the given step
+ * @param partitions of the network
+ * @param linkFaults of every message until the chaos ends
+ * @param chaosNanos when faults end and discovery becomes right
+ * @param founderIsolation what happens when the first cluster is formed
+ * @param faultPlan faults that someone asked for
+ * @param hasLongPartitions whether cuts outlast votes; then nothing restarts before the chaos ends
+ */
+record FormationScenario(
+        List<ContactPoint> addresses,
+        FormationSettings settings,
+        SortedSet<ContactPoint> actualContacts,
+        List<Long> startTimesNanos,
+        List<Crash> crashes,
+        List<TriggeredCrash> triggeredCrashes,
+        List<Partition> partitions,
+        LinkFaults linkFaults,
+        long chaosNanos,
+        FounderIsolation founderIsolation,
+        FaultPlan faultPlan,
+        boolean hasLongPartitions) {
+    static final long MILLIS = 1_000_000L;
+    static final long SECONDS = 1_000_000_000L;
+    private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);
+
+    /** The steps of forming a cluster after which a node may be killed. */
+    enum FormationStep {
+        REQUEST_VOTE,
+        VOTE,
+        FORM,
+        INVITE,
+        JOIN,
+        ADMIT,
+        CONFIRM
+    }
+
+    /** A crash of node {@code node}, which starts anew after a while. */
+    record Crash(int node, long atNanos, long downtimeNanos) {}
+
+    /** The crash of the first node that takes {@code step}, shortly after it does. */
+    record TriggeredCrash(FormationStep step, long delayNanos, long downtimeNanos) {}
+
+    /** Nothing between {@code side} and the rest, or only not towards the rest. */
+    record Partition(List<Integer> side, boolean isOneWay, long atNanos, long durationNanos) {}
+
+    /**
+     * The founder of the first cluster is cut off the moment it forms it, and some of the others start anew: what they
+     * has voted is forgotten, while the founder waits for members.
+     *
+     * @param durationNanos how long it is cut off; 0 = no ambush
+     * @param restartFraction how many of the others start anew
+     */
+    record FounderIsolation(long durationNanos, double restartFraction) {
+        static final FounderIsolation NONE = new FounderIsolation(0, 0);
+    }
+
+    /** A plan with everything that chance allows. */
+    static FormationScenario random(long seed, int fixedNodes, long minChaosNanos) {
+        SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 1);
+        int nodes = fixedNodes > 0 ? fixedNodes : 2 + random.nextInt(8);
+        List<ContactPoint> addresses = new ArrayList<>();
+        for (int node = 0; node < nodes; node++) {
+            addresses.add(new ContactPoint("10.0.0." + (10 + node), 7_000));
+        }
+        boolean isListed = random.nextBoolean();
+        SortedSet<ContactPoint> actualContacts = isListed ? randomSubset(random, addresses) : new TreeSet<>(addresses);
+        int majority = actualContacts.size() / 2 + 1;
+        int initialNodes =
+                random.nextInt(3) > 0 ? majority : majority + random.nextInt(actualContacts.size() - majority + 1);
+        ContactSource source =
+                isListed ? new ContactSource.Listed(actualContacts) : new ContactSource.Dns("nodes", 7_000);
+        FormationSettings settings = new FormationSettings(
+                source,
+                initialNodes,
+                Duration.ofSeconds(1),
+                CONFIRM_WITHIN,
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(1));
+        boolean hasLongPartitions = random.nextInt(4) == 0;
+        boolean isolatesFounder = !hasLongPartitions && random.nextInt(4) == 0;
+        long chaosNanos = minChaosNanos + random.nextLong(15 * SECONDS);
+        long spreadNanos = new long[] {1, SECONDS, 5 * SECONDS, 15 * SECONDS}[random.nextInt(4)];
+        List<Long> starts = new ArrayList<>();
+        addresses.forEach(address -> starts.add(random.nextLong(spreadNanos)));
+        return new FormationScenario(
+                addresses,
+                settings,
+                actualContacts,
+                starts,
+                hasLongPartitions ? List.of() : randomCrashes(random, nodes, chaosNanos),
+                hasLongPartitions ? List.of() : randomTriggeredCrashes(random),
+                isolatesFounder ? List.of() : randomPartitions(random, nodes, chaosNanos, hasLongPartitions),
+                randomLinkFaults(random),
+                chaosNanos,
+                isolatesFounder
+                        ? new FounderIsolation((3 + random.nextLong(8)) * SECONDS, random.nextDouble())
+                        : FounderIsolation.NONE,
+                FaultPlan.EMPTY,
+                hasLongPartitions);
+    }
+
+    /** The same nodes, starts and discovery, with other faults, which bad discovery outlasts a little. */
+    FormationScenario withFaultPlan(FaultPlan plan) {
+        return new FormationScenario(
+                addresses,
+                settings,
+                actualContacts,
+                startTimesNanos,
+                List.of(),
+                List.of(),
+                List.of(),
+                LinkFaults.quiet(),
+                Math.max(chaosNanos, plan.endNanos() + SECONDS),
+                FounderIsolation.NONE,
+                plan,
+                false);
+    }
+
+    private static SortedSet<ContactPoint> randomSubset(SplittableRandom random, List<ContactPoint> addresses) {
+        List<ContactPoint> remaining = new ArrayList<>(addresses);
+        int count = 1 + random.nextInt(addresses.size());
+        SortedSet<ContactPoint> chosen = new TreeSet<>();
+        while (chosen.size() < Math.max(2, count)) {
+            chosen.add(remaining.remove(random.nextInt(remaining.size())));
+        }
+        return Collections.unmodifiableSortedSet(chosen);
+    }
+
+    private static List<Crash> randomCrashes(SplittableRandom random, int nodes, long chaosNanos) {
+        List<Crash> crashes = new ArrayList<>();
+        for (int remaining = random.nextInt(7); remaining > 0; remaining--) {
+            crashes.add(new Crash(random.nextInt(nodes), random.nextLong(chaosNanos), randomDowntimeNanos(random)));
+        }
+        return crashes;
+    }
+
+    private static List<TriggeredCrash> randomTriggeredCrashes(SplittableRandom random) {
+        List<TriggeredCrash> triggeredCrashes = new ArrayList<>();
+        for (int remaining = random.nextInt(4); remaining > 0; remaining--) {
+            FormationStep step = FormationStep.values()[random.nextInt(FormationStep.values().length)];
+            long delayNanos = random.nextBoolean() ? 0 : random.nextLong(1_500 * MILLIS);
+            triggeredCrashes.add(new TriggeredCrash(step, delayNanos, randomDowntimeNanos(random)));
+        }
+        return triggeredCrashes;
+    }
+
+    private static long randomDowntimeNanos(SplittableRandom random) {
+        return 100 * MILLIS + random.nextLong(random.nextBoolean() ? 400 * MILLIS : 5 * SECONDS);
+    }
+
+    /** Short cuts end before a run that started during one counts as grown, and two seconds lie between two of them. */
+    private static List<Partition> randomPartitions(
+            SplittableRandom random, int nodes, long chaosNanos, boolean isLong) {
+        List<Partition> partitions = new ArrayList<>();
+        long atNanos = random.nextLong(5 * SECONDS);
+        for (int remaining = random.nextInt(5); remaining > 0; remaining--) {
+            long durationNanos = isLong ? random.nextLong(20 * SECONDS) : random.nextLong(2_500 * MILLIS);
+            List<Integer> side = new ArrayList<>();
+            for (int node = 0; node < nodes; node++) {
+                if (random.nextBoolean()) {
+                    side.add(node);
+                }
+            }
+            if (atNanos + durationNanos < chaosNanos) {
+                partitions.add(new Partition(side, random.nextInt(3) == 0, atNanos, durationNanos));
+            }
+            atNanos += durationNanos + 2 * SECONDS + random.nextLong(5 * SECONDS);
+        }
+        return partitions;
+    }
+
+    private static LinkFaults randomLinkFaults(SplittableRandom random) {
+        LinkFaults quiet = LinkFaults.quiet();
+        return switch (random.nextInt(3)) {
+            case 0 -> quiet;
+            case 1 ->
+                quiet.withLoss(random.nextDouble() * 0.2)
+                        .withDuplication(random.nextDouble() * 0.2)
+                        .withDelay(Delay.between(100_000, 50 * MILLIS));
+            default ->
+                quiet.withLoss(random.nextDouble() * 0.1)
+                        .withDuplication(0.1)
+                        .withDelay(Delay.between(100_000, 200 * MILLIS).withTail(100 * MILLIS));
+        };
+    }
+}

@@ -1,0 +1,124 @@
+package dev.muster.simulation.membership;
+
+import dev.muster.membership.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * What a cluster asks of its failure detection while faults happen: nodes leave, are removed, describe themselves and are
+ * told of each other, at instants that depend on the seed and not on the faults.
+ */
+final class MembershipWorkload {
+    /** So long after the last decision all have heard of it. */
+    static final long MAX_PROPAGATION_NANOS = 10 * SwimCluster.SECOND;
+
+    private static final long MAX_DELAY_NANOS = 3 * SwimCluster.SECOND;
+    private static final int MAX_METADATA_BYTES = 128;
+
+    private final SwimCluster cluster;
+    private final SplittableRandom random;
+    private final List<NodeId> everSeen = new ArrayList<>();
+    private final List<String> hostsAllowedToLeave;
+
+    /**
+     * For {@code cluster}.
+     *
+     * @param hostsAllowedToLeave the names that may leave for good
+     */
+    MembershipWorkload(SwimCluster cluster, List<String> hostsAllowedToLeave) {
+        this.cluster = cluster;
+        this.hostsAllowedToLeave = hostsAllowedToLeave;
+        this.random = cluster.network.random("workload");
+    }
+
+    /** Draws what happens between the two instants, at the first of which nodes exist. */
+    void schedule(long beginNanos, long endNanos) {
+        List<Runnable> actions = List.of(
+                this::updateRandomMetadata,
+                this::updateRandomMetadata,
+                this::introduceRandomNode,
+                this::removeRandomNode,
+                this::makeRandomNodeLeave);
+        double perKind = 3 * random.nextDouble();
+        for (Runnable action : actions) {
+            int times = (int) Math.round(perKind * random.nextDouble());
+            for (int time = 0; time < times; time++) {
+                cluster.network.scheduleAt(random.nextLong(beginNanos, endNanos), action);
+            }
+        }
+    }
+
+    private SwimNode pickRandomNode() {
+        List<SwimNode> nodes = cluster.nodes();
+        SwimNode node = nodes.get(random.nextInt(nodes.size()));
+        everSeen.add(node.id);
+        return node;
+    }
+
+    private void updateRandomMetadata() {
+        SwimNode node = pickRandomNode();
+        byte[] metadata = new byte[random.nextInt(MAX_METADATA_BYTES)];
+        random.nextBytes(metadata);
+        if (node.isRunning) {
+            scheduleOnNode(node, 0, () -> node.execute(node.swim.setMetadata(cluster.network.nowNanos(), metadata)));
+        }
+    }
+
+    /** Someone is told of a run, which may be gone by now. */
+    private void introduceRandomNode() {
+        SwimNode node = pickRandomNode();
+        pickRandomNode();
+        NodeId introduced = everSeen.get(random.nextInt(everSeen.size()));
+        if (node.isRunning) {
+            scheduleOnNode(
+                    node, 0, () -> node.execute(node.swim.addClusterMember(cluster.network.nowNanos(), introduced)));
+        }
+    }
+
+    /** The cluster decides that a run is out, whether it still runs or not: each of the others hears so some time. */
+    private void removeRandomNode() {
+        SwimNode removed = pickRandomNode();
+        cluster.invariants.markRemoved(removed.id);
+        removeEverywhere(removed);
+    }
+
+    private void makeRandomNodeLeave() {
+        SwimNode leaver = pickRandomNode();
+        boolean mayLeave = leaver.isRunning
+                && hostsAllowedToLeave.contains(leaver.name)
+                && cluster.runningNodes().size() > 2;
+        if (!mayLeave) {
+            return;
+        }
+        cluster.invariants.markRemoved(leaver.id);
+        scheduleOnNode(leaver, 0, () -> leaver.execute(leaver.swim.leave(cluster.network.nowNanos())));
+        scheduleOnNode(leaver, SwimCluster.SECOND, () -> removeEverywhere(leaver));
+        scheduleOnNode(leaver, 2 * SwimCluster.SECOND, () -> {
+            leaver.execute(leaver.swim.remove(cluster.network.nowNanos(), leaver.id));
+            scheduleOnNode(leaver, SwimCluster.SECOND, () -> cluster.crash(leaver.name));
+        });
+    }
+
+    private void removeEverywhere(SwimNode removed) {
+        for (SwimNode other : cluster.runningNodes()) {
+            if (!other.name.equals(removed.name)) {
+                scheduleOnNode(other, random.nextLong(MAX_DELAY_NANOS), () -> removeAt(other, removed));
+            }
+        }
+    }
+
+    /** Who is out itself has no say any more: two that remove each other would be two clusters. */
+    private void removeAt(SwimNode node, SwimNode removed) {
+        if (!cluster.invariants.isRemoved(node.id)) {
+            node.execute(node.swim.remove(cluster.network.nowNanos(), removed.id));
+        }
+    }
+
+    /** When the node gets to it: later if it is paused, never if it has ended. */
+    private void scheduleOnNode(SwimNode node, long delayNanos, Runnable action) {
+        if (node.isRunning) {
+            cluster.network.scheduleTimer(node.name, delayNanos, action);
+        }
+    }
+}

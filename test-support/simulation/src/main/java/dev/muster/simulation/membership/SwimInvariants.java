@@ -1,0 +1,229 @@
+package dev.muster.simulation.membership;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.MemberState;
+import dev.muster.membership.swim.Status;
+import dev.muster.membership.swim.Swim.CollectionSizes;
+import dev.muster.membership.swim.SwimMessage;
+import dev.muster.membership.swim.SwimMessage.Packet;
+import dev.muster.membership.swim.SwimOutput;
+import dev.muster.membership.swim.SwimOutput.Link;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What must hold at every instant of every run, and, where a run promises it, that nobody is wrongly declared unreachable.
+ * A broken one ends the run with {@link InvariantViolationException}.
+ */
+final class SwimInvariants implements SwimCluster.MemberStateObserver {
+    private static final long MAX_TICK_DELAY_NANOS = 10 * SwimCluster.SECOND;
+    private static final int MAX_PACKET_BYTES = 1_400;
+
+    private final SwimCluster cluster;
+    private final Set<List<NodeId>> observedRemovals = new HashSet<>();
+    private final Set<NodeId> removedNodes = new HashSet<>();
+    private final Set<List<Object>> exemptVerdicts = new HashSet<>();
+    final Set<List<String>> linksReported = new HashSet<>();
+    final Set<String> exemptHosts = new TreeSet<>();
+    final List<String> falsePositives = new ArrayList<>();
+    /** Looks at what the nodes say, when a run asks for it. */
+    @Nullable
+    ProtocolConformanceChecker conformanceChecker;
+    /** Told of a run that has heard that it is out. */
+    Consumer<SwimNode> expulsionListener = node -> {};
+
+    boolean forbidsFalsePositives;
+    long linksDown;
+    long isolations;
+    long confirmations;
+    long replacements;
+    long expulsions;
+
+    SwimInvariants(SwimCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** The cluster is told that {@code node} is gone, so that others may hold it for removed. */
+    void markRemoved(NodeId node) {
+        removedNodes.add(node);
+    }
+
+    boolean isRemoved(NodeId node) {
+        return removedNodes.contains(node);
+    }
+
+    @Override
+    public void onMemberChanged(SwimNode observer, Optional<MemberState> before, MemberState after) {
+        checkRemovedNeverReturns(observer, after);
+        if (before.isPresent()) {
+            checkStateIsMonotonic(observer, before.get(), after);
+        } else {
+            checkFirstStateIsAlive(observer, after);
+        }
+        checkStateOriginatesFromOwner(observer, after);
+        if (after.status() == Status.REMOVED) {
+            checkLiveNodeIsNotRemoved(observer, after);
+        }
+        if (after.status() == Status.UNREACHABLE
+                && before.map(held -> held.status() != Status.UNREACHABLE).orElse(true)) {
+            checkFalsePositive(observer, after);
+        }
+        if (after.status() == Status.SUSPECT && after.suspectingNodes().size() > 1) {
+            confirmations++;
+        }
+    }
+
+    private void checkRemovedNeverReturns(SwimNode observer, MemberState after) {
+        List<NodeId> observation = List.of(observer.id, after.node());
+        if (after.status().isFinal()) {
+            observedRemovals.add(observation);
+        } else {
+            require(
+                    !observedRemovals.contains(observation),
+                    () -> observer + " had removed " + after.node() + " but now holds it as " + after.status());
+        }
+    }
+
+    /** Incarnations never fall, and at one incarnation no accusation is taken back: beliefs move up a semilattice. */
+    private static void checkStateIsMonotonic(SwimNode observer, MemberState before, MemberState after) {
+        require(
+                after.incarnation() >= before.incarnation(),
+                () -> observer + " lowered the incarnation from " + before + " to " + after);
+        require(
+                after.equals(before.merge(after)),
+                () -> observer + " replaced " + before + " with " + after + ", which does not supersede it");
+    }
+
+    /** Nobody learns first of a node that it is accused: an accusation needs someone who knew it. */
+    private static void checkFirstStateIsAlive(SwimNode observer, MemberState after) {
+        require(
+                after.status() == Status.ALIVE,
+                () -> observer + " accepted " + after + " as the first state of an unknown node");
+    }
+
+    /** Only a node itself raises its incarnation, says that it leaves, and describes itself. */
+    private void checkStateOriginatesFromOwner(SwimNode observer, MemberState after) {
+        SwimNode owner = cluster.find(after.node());
+        if (owner == null) {
+            return;
+        }
+        require(
+                after.incarnation() <= owner.swim.incarnation(),
+                () -> observer + " holds " + after + ", but that node has not reached this incarnation");
+        MemberState own = owner.swim.find(owner.id).orElseThrow();
+        require(
+                !after.isLeaving() || own.isLeaving(),
+                () -> observer + " holds " + owner + " as leaving, but that node is not leaving");
+        long version = after.metadata().version();
+        require(
+                version < own.metadata().version() || after.metadata().equals(own.metadata()),
+                () -> observer + " holds the metadata " + after.metadata() + " for " + owner
+                        + ", whose own metadata is " + own.metadata());
+    }
+
+    private void checkLiveNodeIsNotRemoved(SwimNode observer, MemberState after) {
+        SwimNode owner = cluster.find(after.node());
+        boolean isLive = owner != null && owner.isRunning && !removedNodes.contains(after.node());
+        require(!isLive, () -> observer + " has removed " + after.node() + ", which is still running");
+        replacements++;
+    }
+
+    private void checkFalsePositive(SwimNode observer, MemberState after) {
+        SwimNode owner = cluster.find(after.node());
+        if (owner != null
+                && owner.isRunning
+                && !removedNodes.contains(owner.id)
+                && !removedNodes.contains(observer.id)
+                && !isExempt(owner, after)) {
+            falsePositives.add(observer.name);
+            require(
+                    !forbidsFalsePositives,
+                    () -> observer + " declared the healthy node " + owner + " unreachable, suspected by "
+                            + after.suspectingNodes() + " at incarnation " + after.incarnation());
+        }
+    }
+
+    /** What was believed of an incarnation while it was not well may still come to those who were not well themselves. */
+    private boolean isExempt(SwimNode owner, MemberState after) {
+        List<Object> verdict = List.of(after.node(), after.incarnation());
+        if (exemptHosts.contains(owner.name)) {
+            exemptVerdicts.add(verdict);
+        }
+        return exemptVerdicts.contains(verdict);
+    }
+
+    void onPacketSent(SwimNode from, NodeId to, Packet packet, int bytes) {
+        boolean isExchange = packet.message() instanceof SwimMessage.BucketChecksums
+                || packet.message() instanceof SwimMessage.BucketStates;
+        require(
+                isExchange || bytes <= MAX_PACKET_BYTES,
+                () -> from + " sent " + bytes + " bytes in one "
+                        + packet.message().getClass().getSimpleName());
+        if (isExchange) {
+            from.exchangePacketsSent++;
+            from.exchangeBytesSent += bytes + 28;
+        } else {
+            from.packetsSent++;
+            from.bytesSent += bytes + 28;
+        }
+        if (conformanceChecker != null) {
+            conformanceChecker.onPacketSent(from, to, packet);
+        }
+    }
+
+    /** A packet has reached {@code node}. */
+    void onPacketReceived(SwimNode node) {
+        if (conformanceChecker != null) {
+            conformanceChecker.onPacketReceived(node);
+        }
+    }
+
+    void onLinkChanged(SwimNode observer, SwimOutput.LinkChanged change) {
+        if (change.link() == Link.DOWN) {
+            linksDown++;
+            linksReported.add(List.of(observer.name, change.peer().host()));
+        }
+    }
+
+    void onIsolationChanged() {
+        isolations++;
+    }
+
+    void onExpelled(SwimNode observer, MemberState state) {
+        require(
+                removedNodes.contains(observer.id),
+                () -> observer + " was expelled by " + state + " although it was never removed");
+        expulsions++;
+        expulsionListener.accept(observer);
+    }
+
+    /** After each event at a node: what it holds stays in proportion to the cluster, whatever it was told. */
+    void checkResourceBounds(SwimNode node) {
+        CollectionSizes sizes = node.swim.collectionSizes();
+        int nodeCount = cluster.startedNodeCount();
+        require(
+                sizes.members() < nodeCount
+                        && sizes.peers() <= sizes.members()
+                        && sizes.updates() <= nodeCount
+                        && sizes.tombstones() < nodeCount
+                        && sizes.unknownNodes() < nodeCount,
+                () -> node + " holds more entries than " + nodeCount + " nodes can account for: " + sizes);
+        require(
+                node.swim.nextTickNanos() - cluster.network.nowNanos() <= MAX_TICK_DELAY_NANOS,
+                () -> node + " has scheduled its next tick too late, in "
+                        + (node.swim.nextTickNanos() - cluster.network.nowNanos()) + " ns");
+    }
+
+    static void require(boolean condition, Supplier<String> message) {
+        if (!condition) {
+            throw new InvariantViolationException(message.get());
+        }
+    }
+}

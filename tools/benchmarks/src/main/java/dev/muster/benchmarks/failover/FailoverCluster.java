@@ -1,0 +1,189 @@
+package dev.muster.benchmarks.failover;
+
+import dev.muster.benchmarks.load.BenchCluster;
+import dev.muster.benchmarks.load.BenchNodeConfig;
+import dev.muster.benchmarks.measure.BuildVariant;
+import dev.muster.benchmarks.process.BenchProcess;
+import dev.muster.benchmarks.process.NamedValues;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
+
+/** One cluster whose nodes are hit one after the other, and replaced. */
+final class FailoverCluster implements AutoCloseable {
+    /**
+     * Code that has not run before has to run at once when a node dies. With the second compiler, several JVMs on a few processors would
+     * spend the time on compiling.
+     */
+    static final List<String> JVM_FLAGS = List.of("-XX:TieredStopAtLevel=1", "-Xms128m", "-Xmx512m");
+
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(150);
+    /** Three or five nodes that start at once on few processors would make each other wait. */
+    private static final int MAX_CONCURRENT_STARTS = 2;
+
+    /** Asks are under way when the node is hit. */
+    private static final Duration FAULT_DELAY = Duration.ofMillis(500);
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    /** Longer than the coordinator waits between two looks for shards to move, which is two seconds here. */
+    private static final int STABLE_POLLS = 4;
+
+    private static final int MAX_POLLS = 120;
+
+    private final FailoverNetwork network;
+    private final BenchCluster cluster;
+    private final int shards;
+    private OptionalInt failedNode = OptionalInt.empty();
+
+    private FailoverCluster(FailoverNetwork network, BenchCluster cluster, int shards) {
+        this.network = network;
+        this.cluster = cluster;
+        this.shards = shards;
+    }
+
+    /** Starts a cluster of so many nodes, with an entity in each of so many shards. */
+    static FailoverCluster start(BuildVariant variant, int nodes, int shards) throws IOException, InterruptedException {
+        FailoverSubject subject = FailoverSubject.fromLabel(variant.subject());
+        BuildVariant kindVariant =
+                new BuildVariant(variant.label(), subject.kind().label(), variant.classPath());
+        FailoverNetwork network = FailoverNetwork.open();
+        List<String> flags = new ArrayList<>(JVM_FLAGS);
+        flags.addAll(subject.jvmFlags());
+        BenchCluster cluster = BenchCluster.create(
+                new BenchCluster.ClusterSpec(
+                        FailoverNode.class, kindVariant, 1, shards, BenchNodeConfig.NO_PASSIVATION),
+                new BenchCluster.NodePlacement(network::allocateEndpoint, flags));
+        FailoverCluster failoverCluster = new FailoverCluster(network, cluster, shards);
+        try {
+            failoverCluster.startNodes(nodes);
+            return failoverCluster;
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            failoverCluster.close();
+            throw e;
+        }
+    }
+
+    private void startNodes(int nodes) throws IOException, InterruptedException {
+        cluster.startNodes(1);
+        while (cluster.children().size() < nodes) {
+            cluster.startNodes(
+                    Math.min(MAX_CONCURRENT_STARTS, nodes - cluster.children().size()));
+        }
+        awaitRebalanced(nodes - 1, 0);
+    }
+
+    /**
+     * Hits a node, and waits until its entities have answered from elsewhere.
+     *
+     * @return for each phase when it was reached, in seconds since the fault, each entity or each other node
+     */
+    Map<String, double[]> measureFailover(FailoverFault fault) throws IOException, InterruptedException {
+        int victim = chooseVictim(fault);
+        failedNode = OptionalInt.of(victim);
+        List<Integer> others = IntStream.range(0, cluster.children().size())
+                .filter(nodeIndex -> nodeIndex != victim)
+                .boxed()
+                .toList();
+        BenchProcess pollingNode = cluster.child(others.get(0));
+        for (int otherIndex : others) {
+            cluster.child(otherIndex)
+                    .ask(
+                            "follow",
+                            NamedValues.empty()
+                                    .with("address", cluster.endpoint(victim).address()),
+                            COMMAND_TIMEOUT);
+        }
+        pollingNode.ask(
+                "call", NamedValues.empty().with("pid", cluster.child(victim).pid()), COMMAND_TIMEOUT);
+        Thread.sleep(FAULT_DELAY.toMillis());
+        long faultNanos = System.nanoTime();
+        injectFault(fault, victim);
+        NamedValues reactivations = pollingNode.ask("answers", NamedValues.empty(), COMMAND_TIMEOUT);
+        Map<String, double[]> phases = new LinkedHashMap<>();
+        for (String phase : List.of("seen", "downed", "removed")) {
+            phases.put(phase, new double[others.size()]);
+        }
+        for (int index = 0; index < others.size(); index++) {
+            NamedValues timestamps =
+                    cluster.child(others.get(index)).ask("learned", NamedValues.empty(), COMMAND_TIMEOUT);
+            for (Map.Entry<String, double[]> phase : phases.entrySet()) {
+                phase.getValue()[index] = secondsSince(faultNanos, timestamps.getString(phase.getKey()))[0];
+            }
+        }
+        phases.put("owned", secondsSince(faultNanos, reactivations.getString("owned")));
+        phases.put("answered", secondsSince(faultNanos, reactivations.getString("answered")));
+        return phases;
+    }
+
+    /** Who is hit: the oldest node or the last of the others. */
+    private int chooseVictim(FailoverFault fault) throws IOException, InterruptedException {
+        String oldest = cluster.child(0)
+                .ask("oldest", NamedValues.empty(), COMMAND_TIMEOUT)
+                .getString("address");
+        return IntStream.range(0, cluster.children().size())
+                .filter(nodeIndex ->
+                        cluster.endpoint(nodeIndex).address().equals(oldest) == (fault == FailoverFault.KILL_OLDEST))
+                .reduce((first, last) -> last)
+                .orElseThrow();
+    }
+
+    private void injectFault(FailoverFault fault, int nodeIndex) throws IOException, InterruptedException {
+        switch (fault) {
+            case KILL, KILL_OLDEST -> cluster.child(nodeIndex).kill();
+            case PAUSE -> cluster.child(nodeIndex).pause();
+            case CUT -> network.isolate(nodeIndex);
+        }
+    }
+
+    /** Starts another node in the place of the one that was hit last, if any, and waits until that has its share. */
+    void replaceFailedNode() throws IOException, InterruptedException {
+        if (failedNode.isEmpty()) {
+            return;
+        }
+        int nodeIndex = failedNode.getAsInt();
+        int otherIndex = nodeIndex == 0 ? 1 : 0;
+        cluster.child(nodeIndex).kill();
+        network.heal(nodeIndex);
+        cluster.replaceNode(nodeIndex, otherIndex);
+        awaitRebalanced(nodeIndex, otherIndex);
+    }
+
+    private void awaitRebalanced(int nodeIndex, int otherIndex) throws IOException, InterruptedException {
+        NamedValues pidParams =
+                NamedValues.empty().with("pid", cluster.child(nodeIndex).pid());
+        int minEntities = shards / cluster.children().size() / 2;
+        int previous = 0;
+        int stablePolls = 0;
+        for (int poll = 0; stablePolls < STABLE_POLLS; poll++) {
+            if (poll == MAX_POLLS) {
+                throw new IllegalStateException("Shards did not rebalance: the new node hosts " + previous + " of "
+                        + shards + " entities after " + poll + " polls");
+            }
+            Thread.sleep(POLL_INTERVAL.toMillis());
+            int current = cluster.child(otherIndex)
+                    .ask("count-in", pidParams, COMMAND_TIMEOUT)
+                    .getInt("entities");
+            stablePolls = current == previous && current >= minEntities ? stablePolls + 1 : 0;
+            previous = current;
+        }
+    }
+
+    private static double[] secondsSince(long startNanos, String commaSeparatedNanos) {
+        return Arrays.stream(commaSeparatedNanos.split(",", -1))
+                .mapToDouble(instant -> (Long.parseLong(instant) - startNanos) / 1e9)
+                .toArray();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (network) {
+            cluster.close();
+        }
+    }
+}

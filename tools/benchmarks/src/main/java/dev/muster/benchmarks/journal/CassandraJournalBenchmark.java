@@ -1,0 +1,106 @@
+package dev.muster.benchmarks.journal;
+
+import dev.muster.benchmarks.load.BenchCluster;
+import dev.muster.benchmarks.measure.BenchOptions;
+import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.ResultSheet;
+import dev.muster.benchmarks.measure.RoundOrder;
+import dev.muster.benchmarks.process.BenchProcess;
+import dev.muster.benchmarks.process.NamedValues;
+import dev.muster.cassandra.CassandraServer;
+import dev.muster.harness.WorkDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Events stored in Cassandra by Muster's journal, with the fence on every write and with the fence at recovery, and by
+ * pekko-persistence-cassandra, all on one server; then what each of them has lost of what it had acknowledged, when two nodes wrote one
+ * entity.
+ */
+public final class CassandraJournalBenchmark {
+    private static final List<String> SUBJECTS = List.of("every-write", "at-recovery", "plugin");
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
+
+    private final BenchOptions options;
+    private final ResultSheet sheet;
+    private final int seconds;
+
+    private CassandraJournalBenchmark(BenchOptions options, ResultSheet sheet) {
+        this.options = options;
+        this.sheet = sheet;
+        this.seconds = options.intValue("seconds", new Defaults("5", "1"), 1000);
+    }
+
+    /** One journal, in a JVM of its own. */
+    private record JournalProcess(String name, BenchProcess child) {}
+
+    /** Measures all subjects. */
+    public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
+        List<String> names = options.choices("subjects", Defaults.always(String.join(",", SUBJECTS)), SUBJECTS);
+        sheet.addNote(Runtime.getRuntime().availableProcessors()
+                + " processors, shared with one Cassandra server, Java " + Runtime.version());
+        sheet.setColumnOrder(names);
+        Path directory = Files.createTempDirectory("muster-bench");
+        List<JournalProcess> subjects = new ArrayList<>();
+        try (CassandraServer server = CassandraServer.start(directory, 0)) {
+            for (String name : names) {
+                NamedValues params = NamedValues.empty().with("subject", name).with("server", server.address());
+                subjects.add(new JournalProcess(
+                        name,
+                        BenchProcess.startAndAwaitReady(name, JournalNode.class, BenchCluster.JVM_FLAGS, params)));
+            }
+            CassandraJournalBenchmark benchmark = new CassandraJournalBenchmark(options, sheet);
+            for (int entities : options.intValues("entities", new Defaults("1,100", "10"), 10_000)) {
+                benchmark.measureWrites(subjects, entities);
+            }
+            benchmark.measureConcurrentWriters(subjects);
+        } finally {
+            subjects.forEach(journalProcess -> journalProcess.child().close());
+            WorkDirectory.deleteRecursively(directory);
+        }
+    }
+
+    private void measureWrites(List<JournalProcess> subjects, int entities) throws IOException, InterruptedException {
+        String cell = entities + " entities";
+        int rounds = options.intValue("rounds", new Defaults("5", "1"), 1000);
+        int warmUps = options.intValue("warm-ups", new Defaults("3", "1"), 1000);
+        for (int round = -warmUps; round < rounds; round++) {
+            sheet.reportProgress(cell + ", round " + round);
+            for (JournalProcess journalProcess : RoundOrder.forRound(subjects, round + warmUps)) {
+                NamedValues request = NamedValues.empty()
+                        .with("round", journalProcess.name() + "-" + entities + "-" + round)
+                        .with("entities", entities)
+                        .with("seconds", seconds);
+                NamedValues result = journalProcess.child().ask("write", request, COMMAND_TIMEOUT);
+                if (round >= 0) {
+                    sheet.add(cell, "events/s", journalProcess.name(), result.getDouble("rate"));
+                    sheet.add(cell, "p50 ms", journalProcess.name(), result.getDouble("p50"));
+                    sheet.add(cell, "p99 ms", journalProcess.name(), result.getDouble("p99"));
+                    sheet.add(cell, "CPU us", journalProcess.name(), result.getDouble("cpu"));
+                }
+            }
+        }
+    }
+
+    private void measureConcurrentWriters(List<JournalProcess> subjects) throws IOException, InterruptedException {
+        for (JournalProcess journalProcess : subjects) {
+            NamedValues request =
+                    NamedValues.empty().with("round", journalProcess.name()).with("seconds", seconds);
+            NamedValues result = journalProcess.child().ask("overlap", request, COMMAND_TIMEOUT);
+            sheet.add(
+                    "two nodes write one entity",
+                    "acknowledged",
+                    journalProcess.name(),
+                    result.getDouble("acknowledged"));
+            sheet.add(
+                    "two nodes write one entity",
+                    "acknowledged but lost",
+                    journalProcess.name(),
+                    result.getDouble("lost"));
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package dev.muster.benchmarks.membership;
+
+import dev.muster.benchmarks.measure.BenchOptions;
+import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.ResultSheet;
+import dev.muster.benchmarks.measure.RoundOrder;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/** The standing cost of a member: what each sends and computes while nothing happens, in clusters of several sizes. */
+public final class IdleCostBenchmark {
+    /** Nine JVMs are what a small machine carries. */
+    private static final int MAX_NODES = 32;
+
+    private IdleCostBenchmark() {}
+
+    /** Measures a new cluster of each subject and size in each round. */
+    public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
+        List<String> labels = options.choices("subjects", Defaults.always("muster,pekko"), MembershipSubject.labels());
+        List<Integer> sizes = options.intValues("nodes", new Defaults("3,5,9", "3"), MAX_NODES);
+        int rounds = options.intValue("rounds", new Defaults("2", "1"), 1000);
+        Duration duration = Duration.ofSeconds(options.intValue("seconds", new Defaults("60", "3"), 3600));
+        // Remoting abbreviates names after its first minute, and says anew each minute how.
+        Duration settleTime = Duration.ofSeconds(options.intValue("settle", new Defaults("70", "2"), 3600));
+        sheet.setColumnOrder(labels);
+        sheet.addNote(Runtime.getRuntime().availableProcessors() + " processors, Java " + Runtime.version()
+                + ", each node with " + String.join(" ", IdleCluster.JVM_FLAGS));
+        sheet.addNote("all figures are per member and per second");
+        for (int size : sizes) {
+            for (int round = 0; round < rounds; round++) {
+                for (String label : RoundOrder.forRound(labels, round)) {
+                    sheet.reportProgress(size + " nodes, round " + (round + 1) + ", " + label);
+                    try (IdleCluster cluster = IdleCluster.start(MembershipSubject.fromLabel(label), size)) {
+                        Thread.sleep(settleTime.toMillis());
+                        cluster.measureRates(duration)
+                                .forEach((figure, rate) -> sheet.add(size + " nodes", figure, label, rate));
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package dev.muster.benchmarks.process;
+
+import java.nio.ByteBuffer;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.remote.artery.RemoteInstrument;
+import org.jspecify.annotations.Nullable;
+
+/** Is told of each message that Pekko's remoting sends, and adds nothing to it. */
+public abstract class SentMessageInstrument extends RemoteInstrument {
+    private static final byte IDENTIFIER = 17;
+
+    /** Called with each message, on the thread that sends it; {@code bytes} are those of the message with its headers. */
+    protected abstract void onMessageSent(Object message, int bytes);
+
+    @Override
+    public final byte identifier() {
+        return IDENTIFIER;
+    }
+
+    @Override
+    public final void remoteMessageSent(
+            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {
+        onMessageSent(message, size);
+    }
+
+    @Override
+    public final void remoteWriteMetadata(
+            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, ByteBuffer buffer) {}
+
+    @Override
+    public final void remoteReadMetadata(
+            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, ByteBuffer buffer) {}
+
+    @Override
+    public final void remoteMessageReceived(
+            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {}
+}

@@ -1,0 +1,156 @@
+package dev.muster.benchmarks.restart;
+
+import dev.muster.benchmarks.load.BenchCluster;
+import dev.muster.benchmarks.measure.BenchOptions;
+import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.ResultSheet;
+import dev.muster.benchmarks.measure.RoundOrder;
+import dev.muster.benchmarks.process.BenchProcess;
+import dev.muster.benchmarks.process.NamedValues;
+import dev.muster.runtime.Profile;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+
+/**
+ * What callers wait while something happens to a node: all other nodes ask entities at a fixed rate. And what they wait after all nodes have started at
+ * once, when one asks new entities, one after the other; or after one node has started, when it asks many at once.
+ */
+public final class RestartBenchmark {
+    private static final List<String> MODES = List.of("burst", "silence", "start", "quiet", "leave", "restart", "kill");
+    private static final List<String> MODES_UNDER_LOAD = List.of("quiet", "kill", "leave", "restart");
+    private static final int NODES = 3;
+    private static final int MANY_NODES = 5;
+    private static final List<Integer> PAUSED_NODES = List.of(3, 4);
+    /** Calls are under way when it happens. */
+    private static final Duration DISRUPTION_DELAY = Duration.ofSeconds(1);
+
+    private final ResultSheet sheet;
+    private final int entities;
+    private final int shards;
+    private final int rate;
+    private final int seconds;
+    private final Duration settle;
+
+    private RestartBenchmark(BenchOptions options, ResultSheet sheet) {
+        this.sheet = sheet;
+        this.entities = options.intValue("entities", new Defaults("2000", "200"), 100_000);
+        this.shards = options.intValue("shards", Defaults.always("256"), 4096);
+        this.rate = options.intValue("rate", Defaults.always("100"), 10_000);
+        this.seconds = options.intValue("seconds", new Defaults("8", "4"), 600);
+        this.settle = Duration.ofSeconds(options.intValue("settle", new Defaults("8", "2"), 600));
+    }
+
+    /** Each round has a new cluster of each subject. */
+    public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
+        RestartBenchmark benchmark = new RestartBenchmark(options, sheet);
+        BenchCluster.describeMachineAndPekko(sheet);
+        sheet.addNote("additional JVM flags: " + String.join(" ", RestartCluster.JVM_FLAGS));
+        List<String> modes = options.choices("modes", new Defaults(String.join(",", MODES), "quiet,leave"), MODES);
+        List<String> labels = options.choices(
+                "subjects", new Defaults(String.join(",", RestartSubject.labels()), "muster"), RestartSubject.labels());
+        sheet.setColumnOrder(labels);
+        int rounds = options.intValue("rounds", new Defaults("3", "1"), 1000);
+        for (int round = 0; round < rounds; round++) {
+            for (String label : RoundOrder.forRound(labels, round)) {
+                sheet.reportProgress("round " + (round + 1) + " of " + rounds + ", " + label);
+                benchmark.measure(RestartSubject.fromLabel(label), modes);
+            }
+        }
+    }
+
+    private void measure(RestartSubject subject, List<String> modes) throws IOException, InterruptedException {
+        if (modes.contains("burst")) {
+            try (RestartCluster cluster = new RestartCluster(subject, 1, shards, entities, Profile.LOCAL)) {
+                measureAfterStart(subject, cluster, "burst");
+            }
+        }
+        if (modes.contains("silence")) {
+            try (RestartCluster cluster = new RestartCluster(subject, MANY_NODES, shards, entities, Profile.LAN)) {
+                measureUnderLoad(subject, cluster, "silence");
+            }
+        }
+        List<String> underLoad =
+                modes.stream().filter(MODES_UNDER_LOAD::contains).toList();
+        if (modes.contains("start") || !underLoad.isEmpty()) {
+            try (RestartCluster cluster = new RestartCluster(subject, NODES, shards, entities, Profile.LOCAL)) {
+                if (modes.contains("start")) {
+                    measureAfterStart(subject, cluster, "start");
+                }
+                for (String mode : underLoad) {
+                    measureUnderLoad(subject, cluster, mode);
+                }
+            }
+        }
+    }
+
+    /** The same asks once more show what is left when code is compiled, shards have started and entities exist. */
+    private void measureAfterStart(RestartSubject subject, RestartCluster cluster, String mode)
+            throws IOException, InterruptedException {
+        NamedValues results = cluster.ask(0, mode);
+        String cell = mode + ", " + shards + " shards";
+        sheet.add(cell, "first reply ms", subject.label(), results.getDouble("first"));
+        sheet.add(cell, "all replies ms", subject.label(), results.getDouble("all"));
+        sheet.add(cell, "second pass ms", subject.label(), cluster.ask(0, mode).getDouble("all"));
+    }
+
+    /** The figures are those of the caller that fared worst. */
+    private void measureUnderLoad(RestartSubject subject, RestartCluster cluster, String mode)
+            throws IOException, InterruptedException {
+        cluster.restartStoppedNode();
+        cluster.ask(0, "fill");
+        Thread.sleep(settle.toMillis());
+        int last = NODES - 1;
+        List<NamedValues> results = new ArrayList<>();
+        switch (mode) {
+            case "kill" -> results.addAll(runLoadDuring(cluster, List.of(last), seconds, () -> cluster.kill(last)));
+            case "leave" -> results.addAll(runLoadDuring(cluster, List.of(last), seconds, () -> cluster.leave(last)));
+            case "restart" -> {
+                for (int node = 0; node < NODES; node++) {
+                    int restarted = node;
+                    results.addAll(runLoadDuring(cluster, List.of(node), 2 * seconds, () -> {
+                        cluster.leave(restarted);
+                        cluster.restartStoppedNode();
+                    }));
+                }
+            }
+            case "silence" ->
+                results.addAll(runLoadDuring(cluster, PAUSED_NODES, 2 * seconds, () -> {
+                    for (int node : PAUSED_NODES) {
+                        cluster.pause(node);
+                    }
+                }));
+            default -> results.addAll(runLoadDuring(cluster, List.of(), seconds, () -> {}));
+        }
+        sheet.add(mode, "p99 ms", subject.label(), summarize(results, "p99").getMax() / 1e3);
+        sheet.add(
+                mode, "longest ms", subject.label(), summarize(results, "most").getMax() / 1e3);
+        sheet.add(mode, "failed", subject.label(), summarize(results, "failed").getSum());
+    }
+
+    private static DoubleSummaryStatistics summarize(List<NamedValues> results, String figure) {
+        return results.stream().mapToDouble(result -> result.getDouble(figure)).summaryStatistics();
+    }
+
+    @FunctionalInterface
+    private interface Disruption {
+        void apply() throws IOException, InterruptedException;
+    }
+
+    /** In a whole cluster that is in use, all but {@code affectedNodes} ask while {@code disruption} happens to these. */
+    private List<NamedValues> runLoadDuring(
+            RestartCluster cluster, List<Integer> affectedNodes, int loadSeconds, Disruption disruption)
+            throws IOException, InterruptedException {
+        cluster.warmUpEntities();
+        List<BenchProcess> callers = cluster.startLoadExceptOn(affectedNodes, rate, loadSeconds);
+        Thread.sleep(DISRUPTION_DELAY.toMillis());
+        disruption.apply();
+        List<NamedValues> results = new ArrayList<>();
+        for (BenchProcess caller : callers) {
+            results.add(RestartCluster.awaitResult(caller));
+        }
+        return results;
+    }
+}

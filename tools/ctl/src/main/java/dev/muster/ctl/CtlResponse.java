@@ -1,0 +1,92 @@
+package dev.muster.ctl;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+/**
+ * An HTTP response, which comes either from a node or from something in front of it, such as Spring Security or a proxy.
+ *
+ * <p>Nodes of every release refuse a request with a problem document that has a {@code detail} and neither {@code type} nor {@code instance}, and they
+ * never redirect. Any other refusal was made by something else. Absent headers are empty strings.
+ */
+record CtlResponse(int status, JsonNode document, String contentType, String location, String server) {
+    private static final int MAX_QUOTED_CHARS = 200;
+
+    /** Returns whether something in front of the node may be asking for credentials. */
+    boolean mayRequireLogin() {
+        return !isFromNode() && (isAccessDenied() || isRedirect());
+    }
+
+    /** Returns the exit code of a failed request. It does not depend on who refused, so scripts see the same codes behind any proxy. */
+    CtlExitCode exitCode() {
+        if (isAccessDenied()) {
+            return CtlExitCode.ACCESS_DENIED;
+        } else if (detail().isEmpty() || isUnknownRoute() || status >= 500) {
+            return CtlExitCode.UNAVAILABLE;
+        }
+        return status == 400 ? CtlExitCode.USAGE_ERROR : CtlExitCode.FAILURE;
+    }
+
+    /** Returns one line that explains why the request failed and what to do. */
+    String explainFailure(String baseUrl, CtlRequest request, boolean sentToken) {
+        if (isFromNode() && !isUnknownRoute()) {
+            return detail() + (status == 401 && !sentToken ? "; pass the token with --token-file" : "");
+        }
+        String summary =
+                baseUrl + " returned HTTP " + status + ", but not from a Muster endpoint" + formatDiagnostics() + "; ";
+        String tokenAdvice = sentToken
+                ? "Check that the token belongs to this node, and that requests that carry it are "
+                        + "allowed without a login or a CSRF token"
+                : "Pass the node's token with --token-file, and allow requests that carry it";
+        if (isAccessDenied()) {
+            return summary + "something in front of Muster, such as Spring Security or a proxy, rejected the request. "
+                    + tokenAdvice;
+        } else if (isRedirect()) {
+            return summary + "something in front of Muster redirected the request, and redirects are not followed."
+                    + " If that is the node's address, use it in --url. If it is a login page: " + tokenAdvice;
+        } else if (status >= 500) {
+            return summary + "something in front of Muster failed or could not reach the node"
+                    + (request.method().equals("POST") ? ". The node may still have carried out the command" : "");
+        } else if (status == 404) {
+            return summary + "the address or its path is wrong, or the node runs an earlier release";
+        } else if (status >= 400) {
+            return summary + "something in front of Muster rejected the request, or the address is wrong";
+        }
+        return summary
+                + "something in front of Muster sent its own page, such as a login form, or the address is wrong";
+    }
+
+    private boolean isFromNode() {
+        return contentType.startsWith("application/problem+json")
+                && !detail().isEmpty()
+                && !document.has("type")
+                && !document.has("instance");
+    }
+
+    private boolean isAccessDenied() {
+        return status == 401 || status == 403;
+    }
+
+    private boolean isRedirect() {
+        return status / 100 == 3;
+    }
+
+    private boolean isUnknownRoute() {
+        return detail().startsWith("nothing is served at");
+    }
+
+    private String detail() {
+        return document.path("detail").asText();
+    }
+
+    /** Returns what helps to identify the sender. The query of a redirect is left out, because it may contain a session id. */
+    private String formatDiagnostics() {
+        return formatDiagnostic("server", server)
+                + formatDiagnostic("redirect to", isRedirect() ? location.replaceFirst("[?;#].*", "") : "")
+                + formatDiagnostic("detail", isUnknownRoute() ? "" : detail());
+    }
+
+    private static String formatDiagnostic(String label, String text) {
+        String truncated = text.length() > MAX_QUOTED_CHARS ? text.substring(0, MAX_QUOTED_CHARS) + "..." : text;
+        return text.isEmpty() ? "" : " (" + label + ": " + truncated + ")";
+    }
+}

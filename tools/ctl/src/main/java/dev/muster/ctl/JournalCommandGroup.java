@@ -1,0 +1,53 @@
+package dev.muster.ctl;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+
+/** What a running node can say of its journal, and do with it. */
+@Command(
+        name = "journal",
+        description = "Shows the size of the journal or backs it up.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {JournalCommandGroup.SizeCommand.class, JournalCommandGroup.BackupCommand.class})
+final class JournalCommandGroup {
+    @Command(name = "size", description = "Shows the journal's location and size, and whether it accepts writes.")
+    static final class SizeCommand extends Subcommand {
+        @Override
+        CtlExitCode run(Ctl ctl) {
+            JsonNode journal = ctl.send(CtlRequest.get("journal"), "store");
+            String location = journal.path("place").asText();
+            String message = journal.has("bytes")
+                    ? "[" + location + "] uses " + formatSize(journal.path("bytes"))
+                            + " including its write-ahead log; " + formatSize(journal.path("freeBytes"))
+                            + " of disk space is free"
+                    : "the journal is stored in Cassandra; run nodetool tablestats " + location + " to see its size";
+            ctl.printResult(journal, () -> ctl.terminal().printLine(message));
+            journal.path("faults").forEach(fault -> ctl.terminal().warn(fault.asText()));
+            return journal.path("faults").isEmpty() ? CtlExitCode.OK : CtlExitCode.FAILURE;
+        }
+    }
+
+    @Command(
+            name = "backup",
+            description = "Makes the node copy its SQLite journal to the backups directory next to it.")
+    static final class BackupCommand extends Subcommand {
+        @Override
+        CtlExitCode run(Ctl ctl) {
+            ctl.send(CtlRequest.get("journal"), "store"); // nobody is to wait an hour for a node that stands still
+            JsonNode backup = ctl.send(CtlRequest.post("journal/backup"), "file", Duration.ofHours(1));
+            String message = "created the backup [" + backup.path("file").asText() + "] on "
+                    + backup.path("member").asText() + " (" + formatSize(backup.path("bytes")) + "): "
+                    + backup.path("contents").asText();
+            return ctl.printResult(backup, () -> ctl.terminal().printLine(message));
+        }
+    }
+
+    private static String formatSize(JsonNode bytes) {
+        double mebibytes = bytes.asDouble() / (1 << 20);
+        return mebibytes < 1024
+                ? String.format(Locale.ROOT, "%.1f MiB", mebibytes)
+                : String.format(Locale.ROOT, "%.1f GiB", mebibytes / 1024);
+    }
+}
